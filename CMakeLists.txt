@@ -12,8 +12,9 @@ set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 
 option(RESCUE_STATIC "a static binary, for data directories and backups only" OFF)
-option(RESCUE_TESTS "unit tests and fuzz targets, under sanitizers (clang++; needs Catch2 v3)" OFF)
-option(RESCUE_THOROUGH "with RESCUE_TESTS: all instrumentation, for runs that take hours" OFF)
+set(RESCUE_TESTS AUTO CACHE STRING "unit tests for ctest: ON, OFF, or AUTO for if Catch2 is installed")
+option(RESCUE_SANITIZE "AddressSanitizer, UndefinedBehaviorSanitizer and the fuzz targets (clang++)" OFF)
+option(RESCUE_THOROUGH "with RESCUE_SANITIZE: all instrumentation, for runs that take hours" OFF)
 option(RESCUE_MODEL_CHECKS "without RESCUE_TESTS: the longest unit tests, as the target model-checks" OFF)
 option(RESCUE_BATCH "compile many libraries as one file: faster from nothing, slower after an edit" OFF)
 option(CMAKE_UNITY_BUILD "compile each library as one file, which takes a third of the time" ON)
@@ -24,10 +25,9 @@ include(rescue/dependencies.cmake)
 add_compile_options(-Wall -Wextra -Wconversion -Wshadow)
 add_compile_definitions(_FILE_OFFSET_BITS=64 ZLIB_CONST RESCUE_VERSION="${PROJECT_VERSION}")
 include_directories(${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
-if(RESCUE_TESTS OR RESCUE_MODEL_CHECKS)
-  enable_testing()
-endif()
-if(RESCUE_TESTS)
+enable_testing()
+set(is_unit_test "$<BOOL:$<TARGET_PROPERTY:IS_UNIT_TEST>>")
+if(RESCUE_SANITIZE)
   add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=undefined -fno-omit-frame-pointer)
   # Edge counters guide the fuzz targets. Tracing comparisons as well slows every unit test down, so
   # only the preset "fuzz" does that.
@@ -37,7 +37,7 @@ if(RESCUE_TESTS)
     add_compile_options(-fsanitize-ignorelist=${PROJECT_SOURCE_DIR}/tests/support/ubsan.ignorelist
                         -fsanitize-address-use-after-return=never)
   endif()
-  add_compile_options("$<$<NOT:$<BOOL:$<TARGET_PROPERTY:IS_UNIT_TEST>>>:${coverage}>")
+  add_compile_options("$<$<NOT:${is_unit_test}>:${coverage}>")
   add_link_options(-fsanitize=address,undefined)
 else()
   # On arm64 without BTI: GCC 14's unwinder jumps to where clang puts no landing mark.
@@ -46,7 +46,10 @@ else()
   # Each program keeps only the functions that it calls.
   add_compile_options(-ffunction-sections -fdata-sections)
   add_link_options(-Wl,--gc-sections,--as-needed)
-  add_compile_definitions(_FORTIFY_SOURCE=3 _GLIBCXX_ASSERTIONS)
+  add_compile_definitions(_GLIBCXX_ASSERTIONS)
+  # Some compilers predefine another level. Unoptimized code cannot be fortified.
+  add_compile_options(-U_FORTIFY_SOURCE
+                      "$<$<NOT:$<OR:$<CONFIG:Debug>,${is_unit_test}>>:-D_FORTIFY_SOURCE=3>")
   add_link_options($<$<NOT:$<BOOL:${RESCUE_STATIC}>>:-pie> -Wl,-z,relro,-z,now,-z,noexecstack)
 endif()
 

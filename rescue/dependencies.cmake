@@ -1,16 +1,20 @@
-# Finds the compiler's version, the libraries and the tools. All that is missing is named at once,
-# with its Debian package. rescue/README.md lists the same packages.
+# Finds the compiler's version, the libraries and the tools. All that is missing or too old is named
+# at once, with its Debian package. rescue/README.md lists the same packages.
 
-set(oldest_GNU 14)
-set(oldest_Clang 19)
+if(NOT CMAKE_SYSTEM_NAME STREQUAL "Linux")
+  message(FATAL_ERROR "etcd-rescue runs only on Linux, and this is ${CMAKE_SYSTEM_NAME}.")
+endif()
+
+set(oldest_GNU 12)
+set(oldest_Clang 19)  # libstdc++ hides std::expected from earlier versions
 set(oldest ${oldest_${CMAKE_CXX_COMPILER_ID}})
 if(NOT oldest OR CMAKE_CXX_COMPILER_VERSION VERSION_LESS oldest)
   message(FATAL_ERROR "etcd-rescue needs GCC ${oldest_GNU} or clang ${oldest_Clang}, or a later version. "
                       "${CMAKE_CXX_COMPILER} is ${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}. "
                       "Choose another compiler with -D CMAKE_CXX_COMPILER=, or build in image/workshop.")
 endif()
-if(RESCUE_TESTS AND NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-  message(FATAL_ERROR "RESCUE_TESTS needs clang, for libFuzzer. Use -D CMAKE_CXX_COMPILER=clang++.")
+if(RESCUE_SANITIZE AND NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  message(FATAL_ERROR "RESCUE_SANITIZE needs clang, for libFuzzer. Use -D CMAKE_CXX_COMPILER=clang++.")
 endif()
 
 if(RESCUE_STATIC)
@@ -25,37 +29,64 @@ macro(require found what debian_package)
   endif()
 endmacro()
 
-macro(require_package name debian_package)
-  find_package(${name} ${ARGN} QUIET)
-  require(${name}_FOUND ${name} ${debian_package})
-endmacro()
-
-# Defines the target PkgConfig::NAME from the pkg-config modules after the package's name.
-macro(require_modules name debian_package)
-  if(PKG_CONFIG_FOUND)
-    pkg_check_modules(${name} QUIET IMPORTED_TARGET ${ARGN})
-    require(${name}_FOUND ${name} ${debian_package})
+macro(require_version name debian_package oldest version)
+  if(NOT ${name}_FOUND)
+    string(APPEND missing "  ${name} ${oldest} or later (Debian: ${debian_package})\n")
+  elseif("${version}" VERSION_LESS ${oldest})
+    string(APPEND missing "  ${name} ${oldest} or later, but ${version} is installed (Debian: ${debian_package})\n")
   endif()
 endmacro()
 
-require_package(PkgConfig pkgconf)
-require_package(OpenSSL libssl-dev 3 COMPONENTS Crypto SSL)
-require_package(fmt libfmt-dev)
-require_package(nlohmann_json nlohmann-json3-dev)
-require_package(yaml-cpp libyaml-cpp-dev)
-require_package(CLI11 libcli11-dev)
-require_package(ZLIB zlib1g-dev)
-require_modules(ncursesw libncurses-dev ncursesw)
-require_modules(nghttp2 libnghttp2-dev libnghttp2>=1.60)
-require_modules(blkid libblkid-dev blkid)
+# find_package is given no version, because many packages would then refuse a later major version.
+macro(require_package name debian_package oldest)
+  find_package(${name} ${ARGN} QUIET)
+  # CMake's own modules have three names for the version.
+  string(TOUPPER ${name} upper)
+  set(versions ${${name}_VERSION} ${${upper}_VERSION} ${${upper}_VERSION_STRING} ${oldest})
+  list(GET versions 0 version)
+  require_version(${name} ${debian_package} ${oldest} ${version})
+endmacro()
+
+# Defines the target PkgConfig::NAME from pkg-config modules. The version is that of the first.
+macro(require_modules name debian_package oldest module)
+  if(PKG_CONFIG_FOUND)
+    # A cached result would hide that the library has been upgraded.
+    unset(${name}_FOUND CACHE)
+    pkg_check_modules(${name} QUIET IMPORTED_TARGET ${module} ${ARGN})
+    require_version(${name} ${debian_package} ${oldest} "${${name}_VERSION}${${name}_${module}_VERSION}")
+  endif()
+endmacro()
+
+# The oldest versions are those of Debian 12, which tests/oldest builds with.
+find_package(PkgConfig QUIET)
+require(PKG_CONFIG_FOUND pkg-config pkgconf)
+require_package(OpenSSL libssl-dev 3.0 COMPONENTS Crypto SSL)
+require_package(fmt libfmt-dev 9.1)
+require_package(nlohmann_json nlohmann-json3-dev 3.11)
+require_package(yaml-cpp libyaml-cpp-dev 0.7)
+require_package(CLI11 libcli11-dev 2.1)
+require_package(ZLIB zlib1g-dev 1.2.13)
+require_modules(ncursesw libncurses-dev 6.4 ncursesw)
+require_modules(nghttp2 libnghttp2-dev 1.52 libnghttp2)
+require_modules(blkid libblkid-dev 2.38 blkid)
 if(NOT RESCUE_STATIC)
-  require_modules(cryptsetup libcryptsetup-dev libcryptsetup)
-  require_modules(mount libmount-dev mount)
-  require_modules(devmapper libdevmapper-dev devmapper)
-  require_modules(tss2 libtss2-dev tss2-esys tss2-mu tss2-rc)
+  require_modules(cryptsetup libcryptsetup-dev 2.6 libcryptsetup)
+  require_modules(mount libmount-dev 2.38 mount)
+  require_modules(devmapper libdevmapper-dev 1.02.185 devmapper)
+  require_modules(tss2 libtss2-dev 3.2 tss2-esys tss2-mu tss2-rc)
+endif()
+if(RESCUE_TESTS STREQUAL AUTO)
+  find_package(Catch2 QUIET)
+  set(RESCUE_TESTS ${Catch2_FOUND})
+  if(RESCUE_STATIC OR (DEFINED BUILD_TESTING AND NOT BUILD_TESTING))
+    set(RESCUE_TESTS OFF)
+  elseif(NOT RESCUE_TESTS)
+    set(why_no_tests "The unit tests are not built: install Catch2 (Debian: catch2), and run cmake again.")
+    message(STATUS ${why_no_tests})
+  endif()
 endif()
 if(RESCUE_TESTS OR RESCUE_MODEL_CHECKS)
-  require_package(Catch2 catch2 3)
+  require_package(Catch2 catch2 2.13)
 endif()
 find_path(PROTOZERO_INCLUDE_DIR protozero/pbf_reader.hpp)
 require(PROTOZERO_INCLUDE_DIR protozero libprotozero-dev)
@@ -67,9 +98,12 @@ find_program(INFOCMP infocmp)
 require(INFOCMP infocmp ncurses-bin)
 
 if(missing)
-  message(FATAL_ERROR "These dependencies were not found:\n${missing}")
+  message(FATAL_ERROR "These dependencies are missing or too old:\n${missing}")
 endif()
 
+if(NOT TARGET yaml-cpp::yaml-cpp)  # before 0.8
+  add_library(yaml-cpp::yaml-cpp ALIAS yaml-cpp)
+endif()
 include_directories(SYSTEM ${PROTOZERO_INCLUDE_DIR})
 # ncurses asks for the feature macros of an older standard than the one that C++ has anyway.
 set_target_properties(PkgConfig::ncursesw PROPERTIES INTERFACE_COMPILE_OPTIONS "")

@@ -102,7 +102,6 @@ function(add_model_checks name files libraries)
     endif()
     if(NOT TARGET model-checks)
       add_test_target(model-checks)
-      target_compile_options(model-checks PRIVATE -U_FORTIFY_SOURCE)  # which needs optimization
       set_target_properties(model-checks PROPERTIES EXCLUDE_FROM_ALL ON UNITY_BUILD OFF)
     endif()
     target_sources(model-checks PRIVATE ${path})

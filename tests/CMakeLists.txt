@@ -11,7 +11,7 @@ if(RESCUE_TESTS OR RESCUE_MODEL_CHECKS)
   target_link_libraries(test_main PRIVATE Catch2::Catch2)
 endif()
 
-if(RESCUE_TESTS)
+if(RESCUE_SANITIZE)
   # Every fuzz/NAME_fuzzer.cc is a fuzz target; suites/fuzz/README.md.
   file(GLOB fuzzers CONFIGURE_DEPENDS suites/fuzz/*_fuzzer.cc)
   add_custom_target(fuzzers)

@@ -18,7 +18,7 @@ causes::NodeReport ReportOf(const Examined& examined) {
   report.is_repairable = examined.proposal || !data.is_beyond_repair;
   const bool is_usable = examined.proposal || examined.has_better_copy();
   report.is_intact = is_usable && data.has_log && data.has_backend && data.damage.empty() &&
-                     !data.removed && !std::ranges::contains(data.corrupt_members, data.member_id);
+                     !data.removed && !compat::Contains(data.corrupt_members, data.member_id);
   return {std::move(report), data};
 }
 
@@ -68,11 +68,11 @@ void FollowClusterPlan(const std::vector<Examined>& all, const Positions& ranked
   }
   // The majority has the writes of the best disk among them.
   const auto best = std::ranges::find_if(ranked, [&](std::size_t position) {
-    return std::ranges::contains(assessment.majority, assessment.cluster[position]);
+    return compat::Contains(assessment.majority, assessment.cluster[position]);
   });
   assessment.lost = etcd::DescribeLosses(assessment.comparison, *best);
   for (std::size_t i = 0; i < assessment.cluster.size(); ++i) {
-    if (std::ranges::contains(ranked, i)) continue;
+    if (compat::Contains(ranked, i)) continue;
     assessment.diverged.push_back(assessment.comparison.survivors[i].label);
   }
 }

@@ -166,9 +166,8 @@ etcd::PlanOptions WithAlarmsCured(etcd::PlanOptions options, const Examined& exa
   if (options.strategy == etcd::Strategy::kRebuild) return options;
   const session::Outcome& look = examined.look;
   const bool exceeds_quota =
-      look.diagnosis &&
-      std::ranges::contains(look.diagnosis->causes, std::string_view("quota-exceeded"),
-                            &causes::Cause::code);
+      look.diagnosis && compat::Contains(look.diagnosis->causes, std::string_view("quota-exceeded"),
+                                         &causes::Cause::code);
   options.compact = exceeds_quota || (look.plan && report::IsFull(look));
   options.clear_alarms = !examined.data.corrupt_members.empty();
   return options;

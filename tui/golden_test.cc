@@ -45,7 +45,7 @@ std::string Glyphs(const View& view, Size size) {
 }
 
 bool IsMain(const testing::Scene& scene) {
-  return std::ranges::contains(testing::kMainScenes, scene.name);
+  return compat::Contains(testing::kMainScenes, scene.name);
 }
 
 const View& SceneNamed(const std::string& name) {

@@ -418,7 +418,7 @@ Effects LineMode::AnswerChoices(Model& model, const View& view, std::string_view
     return {};
   }
   for (std::size_t i = 0; are_boxes && i < view.choices.size(); ++i) {
-    const bool wanted = std::ranges::contains(numbers, i);
+    const bool wanted = compat::Contains(numbers, i);
     if (view.choices[i].marked && *view.choices[i].marked != wanted) (void)Mark(model, i);
   }
   return Choose(model, numbers.front());

@@ -8,7 +8,7 @@ namespace {
 constexpr std::size_t kLogLines = 2000;
 
 bool Offers(const View& view, Action action) {
-  return std::ranges::contains(view.commands, action, &Command::action);
+  return compat::Contains(view.commands, action, &Command::action);
 }
 
 Page ScreenPage(const Model& model) {

@@ -90,7 +90,7 @@ bool LooksLikeSecret(std::string_view text) {
 bool MayShowPasted(const Model& model, const Field& field, std::string_view text) {
   const bool is_address = text.starts_with("http://") || text.starts_with("https://");
   if ((is_address && !text.contains('@')) || text.starts_with("/")) return true;
-  return std::ranges::contains(KnownNames(model), text) || (field.is_name && IsNodeName(text));
+  return compat::Contains(KnownNames(model), text) || (field.is_name && IsNodeName(text));
 }
 
 std::string HiddenText(std::string_view value) {

@@ -91,7 +91,7 @@ Page BackupsPage(const Model& model) {
   const Examined& chosen = model.chosen();
   std::vector<FoundBackup> backups = model.backups;
   for (const FoundBackup& own : chosen.backups) {
-    if (!std::ranges::contains(backups, own)) backups.push_back(own);
+    if (!compat::Contains(backups, own)) backups.push_back(own);
   }
   const auto is_stranger = [&](const FoundBackup& backup) {
     return session::AreStrangers(chosen.known_to_node, backup.members);

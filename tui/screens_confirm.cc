@@ -230,7 +230,7 @@ Page ConfirmPage(const Model& model) {
                  .words = words},
            [](Model& m, std::string_view value) { m.typed_confirmation = value; });
   page.on_enter = [words](Model& m) -> Effects {
-    if (std::ranges::contains(words, std::exchange(m.typed_confirmation, ""))) return CarryOut(m);
+    if (compat::Contains(words, std::exchange(m.typed_confirmation, ""))) return CarryOut(m);
     m.notice = {Text(fmt::format("You did not type {}. Nothing was written.", words.front()),
                      Style::kWarn)};
     return {};

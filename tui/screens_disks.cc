@@ -68,7 +68,7 @@ void SayOtherDisks(const Model& model, Page& page) {
   }
   if (others.empty()) return;
   std::ranges::stable_partition(others, [&](const disk::FoundDisk* disk) {
-    return std::ranges::contains(model.backups, disk->path, &FoundBackup::disk);
+    return compat::Contains(model.backups, disk->path, &FoundBackup::disk);
   });
   page.Say("");
   const std::size_t shown =
@@ -118,7 +118,7 @@ void AddCandidates(const Model& model, Page& page) {
 void AddRestoreTargets(const Model& model, Page& page) {
   for (std::size_t i = 0; i < model.disks.size(); ++i) {
     const bool has_backups =
-        std::ranges::contains(model.backups, model.disks[i].path, &FoundBackup::disk);
+        compat::Contains(model.backups, model.disks[i].path, &FoundBackup::disk);
     if (has_backups || !CanTakeBackup(model.disks[i])) continue;
     page.Add(Choice{"Restore a backup onto " + Headline(model.disks[i])}, [i](Model& m) {
       m.marks.assign(m.disks.size(), false);
@@ -255,7 +255,7 @@ std::vector<std::string> SetAside(const Model& model) {
   }
   for (std::size_t i = 0; i < model.examined.size(); ++i) {
     const Examined& other = model.examined[i];
-    if (!other.has_data() || std::ranges::contains(model.assessment.cluster, i)) continue;
+    if (!other.has_data() || compat::Contains(model.assessment.cluster, i)) continue;
     lines.push_back(other.place.Name() + " belongs to another cluster, and stays as it is");
   }
   return lines;

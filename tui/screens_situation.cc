@@ -26,7 +26,7 @@ std::string DescribeState(const Model& model, std::size_t position) {
   if (assessment.verdict == Verdict::kSeveralClusters) {
     return "cluster " + Hex16(one.data.cluster_id).substr(0, 8);
   }
-  if (!std::ranges::contains(assessment.cluster, position)) return "another cluster";
+  if (!compat::Contains(assessment.cluster, position)) return "another cluster";
   const char* const state = one.data.removed          ? "removed"
                             : one.data.damage.empty() ? "intact"
                                                       : "corrupt";
@@ -66,7 +66,7 @@ void SayMembers(const Model& model, Page& page) {
   const bool has_steps = model.assessment.verdict == Verdict::kStartMajority;
   for (const raftlog::Member& member : model.assessment.unseen) {
     if (has_steps && model.assessment.voters > 3) break;
-    const bool is_silent = std::ranges::contains(silent, member.id, &raftlog::Member::id);
+    const bool is_silent = compat::Contains(silent, member.id, &raftlog::Member::id);
     rows.push_back({name_of(member), "not seen", "", is_silent ? "does not respond" : "unknown"});
   }
   // After the heading and the chosen disk, the members come in the order of the later screens.
@@ -166,7 +166,7 @@ void AddNewDisk(const Model& model, Page& page) {
 void AddSidePaths(const Model& model, Page& page) {
   const std::vector<etcd::Copy> unread = UnreadDisks(model);
   const auto can_be_unlocked = [&](const Examined& one) {
-    return one.is_locked() && std::ranges::contains(unread, one.place.Name(), &etcd::Copy::label);
+    return one.is_locked() && compat::Contains(unread, one.place.Name(), &etcd::Copy::label);
   };
   if (std::ranges::any_of(model.examined, can_be_unlocked)) {
     page.FocusNext();

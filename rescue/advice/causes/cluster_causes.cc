@@ -24,7 +24,7 @@ Steps RemovalOf(const Situation& s, const raftlog::Member& member, std::string s
 // Returns how another member falls short, seen from one that serves, or an empty string.
 std::string DescribeAbsence(const Situation& s, const MemberState& other) {
   if (IsUnstarted(other.member) && other.reach <= Reach::kDown) return {};
-  if (std::ranges::contains(s.foreign, other.member)) return {};
+  if (compat::Contains(s.foreign, other.member)) return {};
   if (other.is_peer_port_blocked) return "cannot be reached on its peer port";
   switch (other.reach) {
     case Reach::kUnreachable:
@@ -49,10 +49,10 @@ std::string DescribeAbsence(const Situation& s, const MemberState& other) {
 Detected MemberRemoved(const Situation& s) {
   if (!s.has_data() || s.self.member.id == 0 || s.serves) return {};
   Fact is_listed;
-  if (s.home != nullptr && std::ranges::contains(s.leading, s.home->member) &&
+  if (s.home != nullptr && compat::Contains(s.leading, s.home->member) &&
       !s.home->members.empty()) {
-    is_listed = Fact::Observed(
-        std::ranges::contains(s.home->members, s.self.member.id, &raftlog::Member::id));
+    is_listed =
+        Fact::Observed(compat::Contains(s.home->members, s.self.member.id, &raftlog::Member::id));
   }
   const bool is_logged = is_listed.is_unknown() && s.Logs("member-removed");
   if (!is_listed.is_no() && !s.data.is_removed && !is_logged) return {};
@@ -127,9 +127,9 @@ Detected PeersUnresolved(const Situation& s) {
 Detected HiddenLearner(const Situation& s) {
   const std::vector<std::uint64_t>& hidden = s.data.hidden_learners;
   if (hidden.empty() || !s.serves || s.home == nullptr) return {};
-  const bool is_self = std::ranges::contains(hidden, s.self.member.id);
+  const bool is_self = compat::Contains(hidden, s.self.member.id);
   const auto other = std::ranges::find_if(s.others, [&](const MemberState& state) {
-    return std::ranges::contains(hidden, state.member.id);
+    return compat::Contains(hidden, state.member.id);
   });
   if (!is_self && other == s.others.end()) return {};
   Cause cause{

@@ -83,7 +83,7 @@ bool AreOneCluster(const Nodes& nodes) {
       if (node != reached[i] && FindByAddress({node->member.member}, reached[i]->member.member)) {
         return false;
       }
-      if (!std::ranges::contains(reached, node) && AreRelated(*reached[i], *node)) {
+      if (!compat::Contains(reached, node) && AreRelated(*reached[i], *node)) {
         reached.push_back(node);
       }
     }
@@ -206,7 +206,7 @@ class Planner {
     const Members voters = Voters();
     Nodes intact = Select(history_, [&](const NodeReport& node) {
       return node.member.is_intact &&
-             std::ranges::contains(voters, node.member.member.id, &raftlog::Member::id);
+             compat::Contains(voters, node.member.member.id, &raftlog::Member::id);
     });
     const std::uint64_t committed = std::max(best_->data.commit, best_->data.consistent_index);
     const bool has_all = std::ranges::any_of(intact, [&](const NodeReport* node) {
@@ -233,7 +233,7 @@ class Planner {
     Members up = Absent();
     std::erase_if(up, [&](const raftlog::Member& member) {
       return std::ranges::none_of(nodes_, [&](const NodeReport* node) {
-        return std::ranges::contains(node->member.seen_up, NameOf(member));
+        return compat::Contains(node->member.seen_up, NameOf(member));
       });
     });
     return up;
@@ -306,7 +306,7 @@ class Planner {
   // The nodes whose data is outside the history that is kept.
   Nodes Outsiders() const {
     return Select(nodes_, [&](const NodeReport& node) {
-      return node.member.has_data && !std::ranges::contains(history_, &node) &&
+      return node.member.has_data && !compat::Contains(history_, &node) &&
              (history_.empty() || node.data.usable());
     });
   }
@@ -340,11 +340,11 @@ class Planner {
     }
     // diagnose leads the way for the others, but it would send an outsider back to compare.
     const auto is_due = [&](const NodeReport& node) {
-      return is_running || std::ranges::contains(outsiders, &node);
+      return is_running || compat::Contains(outsiders, &node);
     };
     const Nodes others = Select(nodes_, [&](const NodeReport& node) {
-      return !std::ranges::contains(intact, &node) &&
-             (!node.member.is_intact || std::ranges::contains(outsiders, &node) ||
+      return !compat::Contains(intact, &node) &&
+             (!node.member.is_intact || compat::Contains(outsiders, &node) ||
               FindByAddress(best_->member.others, node.member.member) == nullptr);
     });
     Add("replace the members that cannot follow, one at a time", Replace(Select(others, is_due)));
@@ -410,7 +410,7 @@ class Planner {
     // On a node that does not know the survivor, diagnose would lead to a second cluster. The steps
     // that apply prints cover only the members that the survivor lists.
     const auto is_stray = [&](const NodeReport& node) {
-      return std::ranges::contains(outsiders, &node) && !IsListedByBest(node) &&
+      return compat::Contains(outsiders, &node) && !IsListedByBest(node) &&
              (node.data.alone || FindByAddress(node.member.others, best.member) == nullptr);
     };
     Add("replace the members that have a cluster of their own", Replace(Select(others, is_stray)));

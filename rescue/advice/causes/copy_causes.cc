@@ -44,7 +44,7 @@ Cause UnlessClusterReturns(const Situation& s, Cause cause, Steps steps) {
 Cause WithUndo(const Situation& s, const Members& returned, Cause cause) {
   // A restored cluster has another ID, so the old members never hear of their removal.
   cause.note =
-      Say(std::ranges::contains(s.foreign, returned.front())
+      Say(compat::Contains(s.foreign, returned.front())
               ? fmt::format("to keep the restored data instead, stop {} before you start it",
                             NamesOf(returned))
               : fmt::format("do not start this data: it would make {} exit", NamesOf(returned)));
@@ -100,7 +100,7 @@ Detected RemovedMemberReturned(const Situation& s) {
   Members unknown;
   std::string balance;
   for (const MemberState& other : s.others) {
-    const bool is_up = other.reach > Reach::kDown || std::ranges::contains(s.stopped, other.member);
+    const bool is_up = other.reach > Reach::kDown || compat::Contains(s.stopped, other.member);
     if (!s.WasRemovedByRescue(other) || !is_up) continue;
     const Balance& weighed = s.WeighAgainst(other);
     if (s.data.summary.origin == etcd::LogOrigin::kRestore) {

@@ -44,7 +44,7 @@ Cause WithInquiry(const Situation& s, Cause cause, std::string question) {
     // The others would only send the operator back here. A distribution finds its cluster itself.
     const bool has_nothing_to_recover = !s.has_data() || s.data.repair.is_possible.is_no();
     if (has_nothing_to_recover &&
-        std::ranges::contains(s.commands.rejoin, Action::kReplaceMember, &Step::action)) {
+        compat::Contains(s.commands.rejoin, Action::kReplaceMember, &Step::action)) {
       cause.note = Prefixed("only if diagnose says that another member works, ", s.commands.rejoin);
       return cause;
     }
@@ -58,7 +58,7 @@ Cause WithInquiry(const Situation& s, Cause cause, std::string question) {
   const raftlog::Member& other = s.not_asked.front();
   Steps rejoin = RejoinSteps(s.commands.rejoin, &other);
   if (s.is_copy || s.responds() || ClientUrlOf(other).empty() ||
-      !std::ranges::contains(rejoin, Action::kRejoin, &Step::action)) {
+      !compat::Contains(rejoin, Action::kRejoin, &Step::action)) {
     cause.steps = DiagnoseOn(other);
     return cause;
   }
@@ -145,7 +145,7 @@ std::string ReportFileOf(std::string name, std::vector<std::string>& taken) {
   const auto is_odd = [](unsigned char c) { return std::isalnum(c) == 0 && c != '-'; };
   std::ranges::replace_if(name, is_odd, '_');
   name.erase(0, name.find_first_not_of('-'));
-  if (name.empty() || std::ranges::contains(taken, name + ".json")) {
+  if (name.empty() || compat::Contains(taken, name + ".json")) {
     name += std::to_string(taken.size() + 1);
   }
   return taken.emplace_back(name + ".json");
@@ -311,11 +311,11 @@ Cause WithRecovery(const Situation& s, Cause cause) {
 }
 
 Cause WithRejoin(const Situation& s, Cause cause) {
-  const bool is_foreign = std::ranges::contains(s.foreign, s.home->member);
+  const bool is_foreign = compat::Contains(s.foreign, s.home->member);
   const bool has_more = s.WeighAgainst(*s.home).has_more.is_yes();
   const etcd::OwnPart& own = s.WeighAgainst(*s.home).parting.first;
   if (has_more || (own.keys && !own.none()) || is_foreign ||
-      std::ranges::contains(s.split, s.home->member)) {
+      compat::Contains(s.split, s.home->member)) {
     AddBalance(s, *s.home, cause);
   }
   // Data that cannot be repaired is no alternative to a cluster that was restored from a backup.
@@ -325,7 +325,7 @@ Cause WithRejoin(const Situation& s, Cause cause) {
   if (const Status allowed = MayRejoin(FactsForRejoin(s)); !allowed) {
     // The others have quorum only together with this member, and no further voter can be started.
     const bool is_needed = allowed.error().code == "no-quorum" && s.serves &&
-                           std::ranges::contains(s.leading, s.home->member) &&
+                           compat::Contains(s.leading, s.home->member) &&
                            Joined({s.waiting, s.silent, WithDisks(s.stopped)}).empty();
     if (!is_needed) return WithRefusal(std::move(cause), allowed.error());
     cause.details.push_back(allowed.error().message);

@@ -245,19 +245,19 @@ Detected CorruptAlarm(const Situation& s) {
   const auto differs = [&](std::string_view name) {
     cause.evidence = fmt::format("etcd found that the data of {} differs from the leader's", name);
   };
-  if (std::ranges::contains(named, s.self.member.id) && s.voters > 1) {
+  if (compat::Contains(named, s.self.member.id) && s.voters > 1) {
     differs(s.name);
     return WithRepair(s, std::move(cause));
   }
   if (HasOutdatedAlarms(s)) return {};
   const auto other = std::ranges::find_if(s.others, [&](const MemberState& state) {
-    return state.member.id != 0 && std::ranges::contains(named, state.member.id);
+    return state.member.id != 0 && compat::Contains(named, state.member.id);
   });
   if (other != s.others.end()) {
     differs(NameOf(other->member));
     cause.note = Say("replace the corrupt member before you disarm the alarm");
     cause.steps = DiagnoseOn(other->member);
-  } else if (std::ranges::contains(named, 0U) && !AllHaveSameData(s)) {
+  } else if (compat::Contains(named, 0U) && !AllHaveSameData(s)) {
     cause.evidence =
         "the members' data differs, and etcd could not determine which member is corrupt";
     cause.note = Say("replace the member whose hash differs, then disarm the alarm");

@@ -13,7 +13,7 @@ namespace {
 bool IsAsked(const Row& row, const std::vector<Cause>& found) {
   switch (row.applies) {
     case Applies::kWithoutOutage:
-      return !std::ranges::contains(found, Severity::kOutage, &Cause::severity);
+      return !compat::Contains(found, Severity::kOutage, &Cause::severity);
     case Applies::kWithoutExit:
       return std::ranges::none_of(found, [](const Cause& cause) {
         return cause.severity == Severity::kOutage && cause.code != "quota-exceeded" &&
@@ -43,7 +43,7 @@ constexpr std::string_view kObstacles[] = {
     "certificate-mismatch", "force-flag-left", "better-copy"};
 
 bool IsObstacle(const Situation& s, const Cause& cause) {
-  const bool is_in_node = std::ranges::contains(kObstacles, cause.code) ||
+  const bool is_in_node = compat::Contains(kObstacles, cause.code) ||
                           (cause.code == "unfinished-repair" && s.access.unfinished_apply);
   return is_in_node && cause.severity == Severity::kOutage && !cause.Does(Action::kCompare);
 }
@@ -89,7 +89,7 @@ MemberReport MakeReport(const Situation& s, const std::vector<Cause>& causes) {
   report.has_data = s.has_data();
   report.is_intact = s.has_data() && !data.corruption.any() && !data.is_removed &&
                      !s.IsRejoinUnfinished() &&
-                     !std::ranges::contains(data.alarms.corrupt, s.self.member.id);
+                     !compat::Contains(data.alarms.corrupt, s.self.member.id);
   // Without a leader, the member list cannot be updated, so starting this member would not help.
   if (const Configuration& now = s.configuration;
       !now.new_peer_urls.empty() && !s.serves && s.leading.empty()) {

@@ -37,7 +37,7 @@ struct Cause {
   std::vector<CommandOption> apply_options = {};  // with Cure::kApply
 
   bool is_upgrade_risk() const { return severity == Severity::kUpgradeRisk; }
-  bool Does(Action action) const { return std::ranges::contains(steps, action, &Step::action); }
+  bool Does(Action action) const { return compat::Contains(steps, action, &Step::action); }
 };
 
 struct Diagnosis {

@@ -85,7 +85,7 @@ void ForEveryState(const std::function<void(const Observations&)>& check) {
 
 TEST_CASE("NoCauseAdvisesApplyWhileAnotherMemberHasALeader") {
   ForEveryState([](const Observations& seen) {
-    if (!std::ranges::contains(seen.others, Reach::kHasLeader, &MemberState::reach)) return;
+    if (!compat::Contains(seen.others, Reach::kHasLeader, &MemberState::reach)) return;
     const Cause cause = Diagnose(seen).first();
     if (cause.cure == Cure::kApply || cause.Does(Action::kApply))
       FAIL(cause.code << ": " << cause.summary);
@@ -160,7 +160,7 @@ TEST_CASE("ARestartLoopAndAnAlarmAreBothNamed") {
   seen.log.keeps_restarting = seen.log.was_signalled = true;
   seen.log.supervisor_command = "journalctl -u kubelet";
   const std::vector<Cause> causes = Diagnose(seen).causes;
-  CHECK(std::ranges::contains(causes, "quota-exceeded", &Cause::code));
+  CHECK(compat::Contains(causes, "quota-exceeded", &Cause::code));
   const auto loop = std::ranges::find(causes, "crash-loop", &Cause::code);
   REQUIRE(loop != causes.end());
   CHECK(loop->evidence.contains("SIGTERM"));

@@ -37,7 +37,7 @@ Detected FindUnverifiedMember(const Situation& s) {
       cause.evidence = "it did not tell its cluster ID and its member list";
       return cause;
     }
-    const bool is_related = !std::ranges::contains(Joined({s.foreign, s.split}), other.member);
+    const bool is_related = !compat::Contains(Joined({s.foreign, s.split}), other.member);
     if (is_related && !s.self.members.empty() && IdsOf(other.members) != IdsOf(s.self.members)) {
       cause.summary = fmt::format("{} and {} have different member lists.", s.name, name);
       cause.evidence =

@@ -89,11 +89,11 @@ Detected ClonedMember(const Situation& s) {
 Detected ClusterSplit(const Situation& s) {
   // A member that was bootstrapped again looks like a cluster that has removed this one.
   const bool is_left_out = s.home != nullptr && !s.serves && !s.data.is_removed &&
-                           std::ranges::contains(s.leading, s.home->member) &&
+                           compat::Contains(s.leading, s.home->member) &&
                            !s.home->members.empty() && !s.IsListedBy(*s.home) &&
                            s.WeighAgainst(*s.home).has_more.is_yes();
   if (s.split.empty() && !is_left_out) return {};
-  const bool is_stray = is_left_out || std::ranges::contains(s.split, s.home->member);
+  const bool is_stray = is_left_out || compat::Contains(s.split, s.home->member);
   const MemberState& other = is_stray ? *s.home : s.StateOf(s.split.front());
   const Members& separate = s.split.empty() ? s.leading : s.split;
   Cause cause{.summary = fmt::format("{} {} as a separate cluster, with the same cluster ID as {}.",
@@ -118,7 +118,7 @@ Detected ClusterSplit(const Situation& s) {
 
 Detected ClusterIdMismatch(const Situation& s) {
   if (s.foreign.empty()) return {};
-  const bool is_outsider = s.home != nullptr && std::ranges::contains(s.foreign, s.home->member);
+  const bool is_outsider = s.home != nullptr && compat::Contains(s.foreign, s.home->member);
   const MemberState& other =
       is_outsider ? *s.home
                   : s.StateOf(std::ranges::max(s.foreign, {}, [&](const raftlog::Member& member) {
@@ -145,7 +145,7 @@ Detected ClusterIdMismatch(const Situation& s) {
 Detected MembersDiverged(const Situation& s) {
   if (!s.has_data()) return {};
   if (s.home == nullptr) return DiffersFromWaitingMember(s);
-  if (!std::ranges::contains(s.leading, s.home->member)) return FailedCorruptionCheck(s);
+  if (!compat::Contains(s.leading, s.home->member)) return FailedCorruptionCheck(s);
   Members same;
   Members different;
   for (const raftlog::Member& member : s.leading) {
@@ -169,7 +169,7 @@ Detected MembersDiverged(const Situation& s) {
   }
   // The cause of a corrupt or removed member says more.
   if (different.empty() && balance.has_forked() && !s.serves && !s.data.corruption.any() &&
-      std::ranges::contains(s.home->members, s.self.member.id, &raftlog::Member::id)) {
+      compat::Contains(s.home->members, s.self.member.id, &raftlog::Member::id)) {
     return WithRejoin(
         s, {.summary = fmt::format("The data of {} has diverged from that of its cluster.", s.name),
             .evidence = "their histories have forked, so it must not run on that data"});

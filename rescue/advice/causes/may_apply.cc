@@ -65,7 +65,7 @@ class RunningMembers {
       return Having(seen, [&](const MemberState& other) {
         const bool is_foreign = other.cluster_id != 0 && seen.data.cluster_id != 0 &&
                                 other.cluster_id != seen.data.cluster_id;
-        return std::ranges::contains(states, other.reach) &&
+        return compat::Contains(states, other.reach) &&
                (!is_foreign || (s.IsListedBy(other) && MayServe(seen, other)));
       });
     };

@@ -25,7 +25,7 @@ Steps CorrectAddress(const Situation& s) {
 const CertificateProblem* FindProblem(const Situation& s, std::initializer_list<Kind> kinds) {
   const CertificateProblem* found = nullptr;
   for (const CertificateProblem& problem : s.certificates) {
-    if (!std::ranges::contains(kinds, problem.kind)) continue;
+    if (!compat::Contains(kinds, problem.kind)) continue;
     if (found == nullptr || (problem.is_for_peers && !found->is_for_peers)) found = &problem;
   }
   return found;

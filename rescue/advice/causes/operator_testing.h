@@ -160,8 +160,8 @@ class Operator {
         Require(stated.at_least <= truth && truth <= stated.at_most.value_or(truth),
                 "compare states a wrong number");
         const bool acts = std::ranges::any_of(plan.steps, [](const Steps& item) {
-          return std::ranges::contains(item, Action::kApply, &Step::action) ||
-                 std::ranges::contains(item, Action::kRejoin, &Step::action);
+          return compat::Contains(item, Action::kApply, &Step::action) ||
+                 compat::Contains(item, Action::kRejoin, &Step::action);
         });
         if (acts && copies[kept].label == plan.kept && truth > 0) {
           Require(!plan.lost.empty(), "the plan does not state its loss");

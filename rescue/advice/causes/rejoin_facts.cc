@@ -58,12 +58,12 @@ ClusterToJoin HomeCluster(const Situation& s) {
     for (const MemberState& other : s.others) list.push_back(other.member);
     // Situation has corrected these roles, and GatherRejoinFacts expects them as listed.
     for (raftlog::Member& member : list) {
-      if (std::ranges::contains(s.data.hidden_learners, member.id)) member.is_learner = false;
+      if (compat::Contains(s.data.hidden_learners, member.id)) member.is_learner = false;
     }
   }
   for (const raftlog::Member& listed : list) cluster.members.push_back(PeerAt(s, listed));
   // The alarms in the data of a member that is down may have been disarmed since.
-  if (s.serves && std::ranges::contains(s.leading, s.home->member)) {
+  if (s.serves && compat::Contains(s.leading, s.home->member)) {
     cluster.state.alarms = AlarmsInData(s);
   }
   return cluster;
@@ -79,7 +79,7 @@ RejoinFacts FactsForRejoin(const Situation& s) {
   facts.etcdctl = asks_leader ? s.commands.etcdctl_of_leader : s.commands.etcdctl_of_others;
   facts.is_corrupt_member_hidden =
       cluster.state.needs_login.is_yes() && cluster.state.alarms && s.data.alarms.corrupt.empty() &&
-      std::ranges::contains(*cluster.state.alarms, etcd::Alarm{0, etcd::AlarmType::kCorrupt});
+      compat::Contains(*cluster.state.alarms, etcd::Alarm{0, etcd::AlarmType::kCorrupt});
   facts.has_etcdctl = s.commands.has_etcdctl;
   facts.is_etcdctl_portable = s.commands.is_etcdctl_portable;
   facts.etcdctl_on = NameOf(s.home->member);

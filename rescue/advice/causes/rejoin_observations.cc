@@ -47,7 +47,7 @@ RejoinFacts GatherRejoinFacts(const JoiningMember& local, const ClusterToJoin& c
   };
   const auto has_corrupt_alarm = [&](const raftlog::Member& member) {
     return state.alarms && member.id != 0 &&
-           std::ranges::contains(*state.alarms, etcd::Alarm{member.id, etcd::AlarmType::kCorrupt});
+           compat::Contains(*state.alarms, etcd::Alarm{member.id, etcd::AlarmType::kCorrupt});
   };
 
   RejoinFacts facts = {.name = local.name, .peer_urls = local.peer_urls, .listed = own};
@@ -77,7 +77,7 @@ RejoinFacts GatherRejoinFacts(const JoiningMember& local, const ClusterToJoin& c
   facts.site = local.site;
   if (state.alarms) {
     facts.has_no_space_alarm = Fact::Observed(
-        std::ranges::contains(*state.alarms, etcd::AlarmType::kNoSpace, &etcd::Alarm::type));
+        compat::Contains(*state.alarms, etcd::AlarmType::kNoSpace, &etcd::Alarm::type));
   }
   facts.leader_db_size = state.db_size;
   facts.cluster_version = state.version;

@@ -11,7 +11,7 @@ bool HasOtherClusterId(const Observations& seen, const MemberState& other) {
 }
 
 bool ListsId(const Members& members, std::uint64_t id) {
-  return std::ranges::contains(members, id, &raftlog::Member::id);
+  return compat::Contains(members, id, &raftlog::Member::id);
 }
 
 // Returns whether each of the two lists the other. Without a list, nothing contradicts that.
@@ -45,7 +45,7 @@ Situation::Situation(const Observations& observations)
       serves(self.reach == Reach::kHasLeader || process.commits) {
   std::erase_if(others, [&](const MemberState& other) { return !IsRelevant(other); });
   const auto correct_role = [&](raftlog::Member& member) {
-    if (std::ranges::contains(data.hidden_learners, member.id)) member.is_learner = true;
+    if (compat::Contains(data.hidden_learners, member.id)) member.is_learner = true;
   };
   correct_role(self.member);
   for (MemberState& other : others) correct_role(other.member);

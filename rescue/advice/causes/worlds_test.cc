@@ -312,7 +312,7 @@ bool GoesWrongSomewhere(const Distortion& distort) {
 
 TEST_CASE("TheAdviceDoesNoHarmInAnyWorldThatFitsTheObservations", "[exhaustive]") {
   const Verdict verdict = JudgeEveryWorld([](Observations&) {});
-  fmt::println("{} worlds, {} different observations", verdict.worlds, verdict.observations);
+  fmt::print("{} worlds, {} different observations\n", verdict.worlds, verdict.observations);
   INFO(verdict.example);
   CHECK(verdict.harmed == 0);
 }
@@ -336,7 +336,7 @@ TEST_CASE("WithCompleteObservationsTheAdviceEndsTheOutage", "[exhaustive]") {
     ++worlds;
     if (const std::string wrong = FollowAdvice(world); !wrong.empty()) FAIL(wrong);
   });
-  fmt::println("{} worlds", worlds);
+  fmt::print("{} worlds\n", worlds);
 }
 
 TEST_CASE("WhereHistoriesHaveForkedTheAdviceKeepsTheBetterCopy", "[exhaustive]") {
@@ -350,7 +350,7 @@ TEST_CASE("WhereHistoriesHaveForkedTheAdviceKeepsTheBetterCopy", "[exhaustive]")
     if (!wrong.empty() && ++failures[wrong.substr(0, wrong.find('\n'))] <= 2) FAIL_CHECK(wrong);
     return true;
   });
-  fmt::println("{} worlds with forks", worlds);
+  fmt::print("{} worlds with forks\n", worlds);
   CHECK(failures.empty());
 }
 

@@ -45,7 +45,7 @@ Address CompareAddress(const Manifest& etcd, std::string_view name,
   if (is_another || now.empty() || peer_urls.empty()) return Address::kSame;
   const auto reaches = [&](const std::vector<std::string>& places) {
     return std::ranges::any_of(peer_urls, [&](const std::string& url) {
-      return std::ranges::contains(places, HostAndPort(url), HostAndPort);
+      return compat::Contains(places, HostAndPort(url), HostAndPort);
     });
   };
   if (reaches(now) || reaches(etcd.listen_peer_urls)) return Address::kSame;

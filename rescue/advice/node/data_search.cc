@@ -6,7 +6,7 @@ namespace rescue::node {
 namespace {
 
 void AddOnce(std::vector<std::string>& paths, const std::string& path) {
-  if (!std::ranges::contains(paths, path)) paths.push_back(path);
+  if (!compat::Contains(paths, path)) paths.push_back(path);
 }
 
 void TakeScan(const FileView& root, DiskScan scan, DataSearch& search) {
@@ -66,7 +66,7 @@ std::string FindMeantDirectory(const DataSearch& search, const Layout& named) {
   const std::string path = "/" + named.data_directory;
   std::vector<std::string> empty = search.emptied;
   if (search.awaited && search.awaited->etcd) AddOnce(empty, "/" + search.awaited->data_directory);
-  if (std::ranges::contains(empty, path) || std::ranges::contains(search.in_use, path)) return {};
+  if (compat::Contains(empty, path) || compat::Contains(search.in_use, path)) return {};
   const auto is_nested = [&](const std::string& other) {
     return After(other, path) || After(path, other);
   };

@@ -450,7 +450,7 @@ void ReadSupervisor(const NodeFiles& files, const NodeKind& kind, Said& said) {
     const bool is_container = said.manifest && !said.manifest->mounts.empty();
     if (!is_container) said.user = FindUser(files, unit->user);
     const auto runtime = std::ranges::find_if(unit->command, [](const std::string& word) {
-      return std::ranges::contains(kContainerClients, LastName(word));
+      return compat::Contains(kContainerClients, LastName(word));
     });
     if (runtime != unit->command.end() && !unit->container.empty()) {
       said.container = {LastName(*runtime), unit->container};
@@ -561,7 +561,7 @@ std::vector<std::string> OtherServices(const NodeFiles& files, bool all) {
   }
   std::vector<std::string> services;
   for (const std::string& name : names) {
-    const bool has_row = std::ranges::contains(NodeKinds(), name, &NodeKind::unit);
+    const bool has_row = compat::Contains(NodeKinds(), name, &NodeKind::unit);
     const auto unit = has_row || name.ends_with('@') ? std::nullopt : ReadUnit(files, name);
     if (unit && ArgumentsOfEtcd(WithoutShell(unit->command, unit->environment).command)) {
       services.push_back(name);
@@ -576,7 +576,7 @@ std::string FindUnit(const NodeFiles& files, const NodeKind& kind) {
     const std::string service = name.substr(0, name.rfind(".service"));
     if (service == name || !name.starts_with(fmt::format("{}-", kind.unit))) continue;
     const auto unit = ReadUnit(files, service);
-    if (unit && std::ranges::contains(unit->command, "server")) return service;
+    if (unit && compat::Contains(unit->command, "server")) return service;
   }
   return {};
 }

@@ -72,7 +72,7 @@ Variables ParseFlags(const std::vector<std::string>& arguments) {
     const std::size_t equals = flag->find('=');
     if (equals != std::string_view::npos) {
       values[std::string(flag->substr(0, equals))] = std::string(flag->substr(equals + 1));
-    } else if (std::ranges::contains(kBooleanFlags, *flag)) {
+    } else if (compat::Contains(kBooleanFlags, *flag)) {
       values[std::string(*flag)] = "true";
     } else if (i + 1 < arguments.size() &&
                (AlwaysTakesValue(*flag) || !arguments[i + 1].starts_with("--"))) {
@@ -270,9 +270,8 @@ std::vector<std::vector<std::string>> SplitCommands(std::string_view text,
 
 std::size_t FindRunner(const std::vector<std::string>& command) {
   constexpr std::string_view kRunners[] = {"docker", "podman", "nerdctl", "ctr"};
-  const auto runner = std::ranges::find_if(command, [&](const std::string& word) {
-    return std::ranges::contains(kRunners, LastName(word));
-  });
+  const auto runner = std::ranges::find_if(
+      command, [&](const std::string& word) { return compat::Contains(kRunners, LastName(word)); });
   const auto run = std::find(runner, command.end(), "run");
   return static_cast<std::size_t>(run - command.begin());
 }

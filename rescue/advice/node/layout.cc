@@ -194,7 +194,7 @@ class Search {
                                : Offer("[specify that disk with <--disk>]"));
     }
     const bool is_known = std::ranges::all_of(
-        places, [&](const std::string& path) { return std::ranges::contains(looked, path); });
+        places, [&](const std::string& path) { return compat::Contains(looked, path); });
     if (is_known && !places.empty() && home.empty()) return;
     std::ranges::copy(places, std::back_inserter(looked));
 
@@ -204,7 +204,7 @@ class Search {
     if (!found.data_directory.empty()) return FollowWord(files, kind, found, places);
     for (const std::string& candidate : found.candidates) {
       const auto path = files.PathOf(candidate);
-      if (path && !std::ranges::contains(places, *path)) places.push_back(*path);
+      if (path && !compat::Contains(places, *path)) places.push_back(*path);
     }
     for (const std::string& path : places) {
       if (!HoldsMember(view_, path)) {
@@ -254,7 +254,7 @@ class Search {
       return fmt::format("{}/", layout.kind->data_directory);
     };
     std::erase_if(usual, [&](Layout& layout) {
-      if (std::ranges::contains(said, layout.data_directory, &Layout::data_directory)) return true;
+      if (compat::Contains(said, layout.data_directory, &Layout::data_directory)) return true;
       const auto used = std::ranges::find_if(
           said, [&](const Layout& other) { return at(other).starts_with(at(layout)); });
       if (layout.etcd || used == said.end()) return false;
@@ -359,7 +359,7 @@ class Search {
       return std::string(After(NormalPath(path), mount == nullptr ? "/" : mount->at).value_or(""));
     };
     const std::string path = there(data_directory);
-    if (std::ranges::contains(absent, path, &Layout::data_directory)) return;
+    if (compat::Contains(absent, path, &Layout::data_directory)) return;
     Layout& layout = absent.emplace_back(LayoutAt(path, files, kind, found));
     if (mount != nullptr) layout.covered_by = mount->what;
     if (!layout.log_named.empty()) layout.log_directory = there(layout.log_named);
@@ -400,7 +400,7 @@ class Search {
                   ? fmt::format("; the node mounts {} at {}", Printable(mount->what), mount->at)
               : path ? ""
                      : "; the data directory is not on this volume"));
-    } else if (!std::ranges::contains(said, *path, &Layout::data_directory)) {
+    } else if (!compat::Contains(said, *path, &Layout::data_directory)) {
       said.push_back(LayoutAt(*path, files, kind, found));
     }
   }
@@ -519,7 +519,7 @@ Result<std::optional<Layout>> FindEmptiedLayout(const FileView& volume,
   for (const Layout& layout : search.empty) {
     const bool is_less_certain = !found.empty() && found.front()->etcd && !layout.etcd;
     if (is_less_certain || !WasEmptied(search, volume, layout)) continue;
-    if (std::ranges::contains(paths, Shown(layout.data_directory))) continue;
+    if (compat::Contains(paths, Shown(layout.data_directory))) continue;
     found.push_back(&layout);
     paths.push_back(Shown(layout.data_directory));
   }
@@ -675,7 +675,7 @@ Layout LayoutOnMachine(const FileView& root, std::string_view data_directory,
       continue;
     }
     layout = std::move(found);
-    is_said = std::ranges::contains(search.said, path, &Layout::data_directory);
+    is_said = compat::Contains(search.said, path, &Layout::data_directory);
     for (const auto* more : {&search.said, &search.usual}) {
       for (const Layout& other : *more) {
         if (other.data_directory != path) layout.others.push_back(other.data_directory);

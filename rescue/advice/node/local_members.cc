@@ -214,7 +214,7 @@ void AddRemovedServices(const FileView& root, const DescribedMember& known,
     const std::string service = PeerHostOf(url);
     const std::string name = entry.substr(0, equals);
     if (equals == std::string::npos || !IsServiceName(service) || HasPeerUrl(cluster, {url}) ||
-        std::ranges::contains(cluster, name, &LocalMember::name)) {
+        compat::Contains(cluster, name, &LocalMember::name)) {
       continue;
     }
     std::string directory = known.member.directory;
@@ -256,7 +256,7 @@ std::vector<LocalCluster> FindLocalClusters(const FileView& root,
   std::vector<DescribedMember> all;
   std::vector<LocalMember> members;
   const auto add = [&](const Layout& layout, const std::string& directory) {
-    if (std::ranges::contains(members, directory, &LocalMember::directory)) return;
+    if (compat::Contains(members, directory, &LocalMember::directory)) return;
     LocalMember& member = all.emplace_back(DescribeMember(root, layout, directory)).member;
     if (read_member && member.has_data && layout.kind->data_directory.empty() && !layout.etcd) {
       read_member(member);
@@ -271,12 +271,11 @@ std::vector<LocalCluster> FindLocalClusters(const FileView& root,
 
   std::vector<LocalCluster> clusters = GroupByCluster(std::move(members));
   std::erase_if(clusters, [&](const LocalCluster& cluster) {
-    return !std::ranges::contains(directories, cluster.front().directory);
+    return !compat::Contains(directories, cluster.front().directory);
   });
   for (LocalCluster& cluster : clusters) {
     for (const DescribedMember& known : all) {
-      if (std::ranges::contains(cluster, known.member))
-        AddRemovedServices(root, known, all, cluster);
+      if (compat::Contains(cluster, known.member)) AddRemovedServices(root, known, all, cluster);
     }
   }
   return clusters;

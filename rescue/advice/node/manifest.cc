@@ -39,7 +39,7 @@ class Guard final : public YAML::EventHandler {
   }
   // It counts as often as it is used: a few lines can ask for more than there is memory.
   void OnAlias(const YAML::Mark&, YAML::anchor_t anchor) override {
-    if (std::ranges::contains(open_, anchor, &Opened::anchor))
+    if (compat::Contains(open_, anchor, &Opened::anchor))
       throw Refused{"a YAML alias refers to itself"};
     Count(sizes_[anchor]);
     Turn();

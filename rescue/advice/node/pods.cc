@@ -88,7 +88,7 @@ std::vector<std::string> VolumesOf(const FileView& root, const FoundPod& found) 
   std::vector<std::string> volumes;
   const std::string mounted = JoinPath(found.pod.directory, "volumes");
   for (const std::string& type : DirectoriesIn(root, mounted)) {
-    if (std::ranges::contains(kVolumesWithoutData, type)) continue;
+    if (compat::Contains(kVolumesWithoutData, type)) continue;
     for (const std::string& name : DirectoriesIn(root, JoinPath(mounted, type))) {
       volumes.push_back(fmt::format("{}/{}/{}", mounted, type, name));
     }
@@ -163,7 +163,7 @@ std::optional<PodData> FindAwaitedPlace(const FileView& root, const FoundPod& fo
     }
   }
   std::string inside = ReadLoggedStart(root, found.pod).data_dir;
-  if (inside.empty() && std::ranges::contains(found.containers, "backup-restore")) {
+  if (inside.empty() && compat::Contains(found.containers, "backup-restore")) {
     inside = kGardenerData;
   }
   if (!inside.starts_with('/') || !IsCleanPath(inside.substr(1))) return std::nullopt;
@@ -223,7 +223,7 @@ std::vector<PodData> FindPodData(const FileView& root) {
       if (auto awaited = FindAwaitedPlace(root, found, *volume)) own.push_back(*std::move(awaited));
     }
     std::ranges::copy_if(own, std::back_inserter(all),
-                         [&](const PodData& one) { return !std::ranges::contains(all, one); });
+                         [&](const PodData& one) { return !compat::Contains(all, one); });
   }
   return all;
 }

@@ -43,8 +43,7 @@ std::string ProgramSettings::Find(std::string_view flag, std::string_view letter
 
 std::string ProgramSettings::PlaceOf(std::string_view flag) const {
   const auto is_on = [&](const std::vector<std::string>& words) {
-    return std::ranges::contains(words, flag) ||
-           std::ranges::contains(words, fmt::format("{}=true", flag));
+    return compat::Contains(words, flag) || compat::Contains(words, fmt::format("{}=true", flag));
   };
   if (is_on(unit_.command)) return unit_.path;
   for (const std::string& path : Files()) {

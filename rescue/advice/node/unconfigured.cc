@@ -55,7 +55,7 @@ bool IsNamedLikeCopy(std::string_view path) {
   const std::size_t volumes = path.rfind("/volumes/");
   if (volumes != std::string_view::npos) path.remove_prefix(volumes);
   return std::ranges::any_of(WordsInName(std::string(path)), [](const std::string& word) {
-    return std::ranges::contains(kCopyWords, word) || IsTimestamp(word);
+    return compat::Contains(kCopyWords, word) || IsTimestamp(word);
   });
 }
 
@@ -69,8 +69,8 @@ std::string FindOwningUnit(const FileView& root, std::string_view data_directory
   }
   std::string unit(below->substr(0, below->find('/')));
   // The files of a unit that has a row say where its data is.
-  const bool is_known = std::ranges::contains(NodeKinds(), unit, &NodeKind::unit) ||
-                        std::ranges::contains(kRuntimeUnits, unit);
+  const bool is_known =
+      compat::Contains(NodeKinds(), unit, &NodeKind::unit) || compat::Contains(kRuntimeUnits, unit);
   return !is_known && ReadUnit(FilesAround(root, data_directory), unit) ? unit : "";
 }
 

@@ -151,7 +151,7 @@ class Reader {
       (key == "StandardError" ? unit_.log_file : output_file_) =
           path == std::string::npos ? "" : value.substr(path + 1);
     } else if (key == "Restart") {
-      unit_.supervision.restarts = Fact::Observed(std::ranges::contains(kRestartsAfterKill, value));
+      unit_.supervision.restarts = Fact::Observed(compat::Contains(kRestartsAfterKill, value));
     } else if (key == "ContainerName") {
       container_ = value;
     } else if (key == "StateDirectory") {
@@ -197,7 +197,7 @@ std::optional<Unit> ReadScript(const NodeFiles& files, std::string_view path) {
   Unit unit = reader.Finish(std::string(path));
   // Without this supervisor, OpenRC starts a service only once.
   unit.supervision.restarts = Fact::Observed(script->contains("supervise-daemon"));
-  if (std::ranges::contains(files.Names("/etc/runlevels/default"), name)) {
+  if (compat::Contains(files.Names("/etc/runlevels/default"), name)) {
     unit.supervision.starts_at_boot = Fact::Yes();
   }
   return unit;
@@ -248,7 +248,7 @@ bool IsEnabled(const NodeFiles& files, std::string_view service) {
   return std::ranges::any_of(
       std::array{"/etc/systemd/system/multi-user.target.wants",
                  "/run/systemd/generator/multi-user.target.wants"},
-      [&](const char* folder) { return std::ranges::contains(files.Names(folder), name); });
+      [&](const char* folder) { return compat::Contains(files.Names(folder), name); });
 }
 
 }  // namespace rescue::node

@@ -224,7 +224,7 @@ Member AsItListens(Member member, const node::Manifest* etcd) {
 bool IsSame(const Member& former, const Member& now) {
   return (!former.name.empty() && former.name == now.name) ||
          std::ranges::any_of(former.peer_urls, [&](const std::string& url) {
-           return std::ranges::contains(now.peer_urls, url);
+           return compat::Contains(now.peer_urls, url);
          });
 }
 

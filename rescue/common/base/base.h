@@ -28,6 +28,7 @@
 #include <variant>
 #include <vector>
 
+#include "rescue/common/base/compat.h"
 #include "rescue/common/base/fact.h"
 #include "rescue/common/base/step.h"
 

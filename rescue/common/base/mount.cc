@@ -81,7 +81,7 @@ std::expected<UniqueFd, int> MountDetached(const MountRequest& request) {
   const SignalsWait until_detached;
   std::string target = "/run/etcd-rescue-mount-XXXXXX";
   if (::mkdtemp(target.data()) == nullptr) return std::unexpected(errno);
-  auto result = MountAt(request, target).and_then([&]() -> std::expected<UniqueFd, int> {
+  auto result = compat::AndThen(MountAt(request, target), [&]() -> std::expected<UniqueFd, int> {
     UniqueFd root(::open(target.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
     const int error = errno;
     const auto detached = UnmountWithLibmount(target, /*is_lazy=*/true);

@@ -56,7 +56,8 @@ std::optional<MountEntry> FstabEntry(const MountFields& fields) {
 // "ID PARENT MAJOR:MINOR ROOT TARGET OPTIONS [TAG...] - TYPE [SOURCE] OPTIONS",
 // proc_pid_mountinfo(5).
 std::optional<MountEntry> MountInfoEntry(const MountFields& fields) {
-  if (fields.size() < 9 || !std::ranges::contains(fields.begin() + 6, fields.end() - 2, "-")) {
+  if (fields.size() < 9 ||
+      !compat::Contains(std::span(fields.begin() + 6, fields.end() - 2), "-")) {
     return std::nullopt;
   }
   const std::string_view device = fields[2];

@@ -83,8 +83,8 @@ TEST_CASE("SwapsEscapesAreDecoded") {
 TEST_CASE("BothParsersAgreeOnTheMountsOfThisMachine") {
   std::ostringstream text;
   text << std::ifstream("/proc/self/mountinfo").rdbuf();
-  CHECK(std::ranges::contains(ParseWithBoth(text.str(), MountTableFormat::kMountInfo), "/proc",
-                              &MountEntry::target));
+  CHECK(compat::Contains(ParseWithBoth(text.str(), MountTableFormat::kMountInfo), "/proc",
+                         &MountEntry::target));
 }
 
 TEST_CASE("BothParsersAgreeOnTruncatedAndRandomFstabs") {

@@ -21,7 +21,7 @@ void EnterPrivateMountNamespace() {
 }
 
 bool IsListedAsMounted(const std::string& target) {
-  return std::ranges::contains(MountsIn("/proc/self/mountinfo"), target, &MountEntry::target);
+  return compat::Contains(MountsIn("/proc/self/mountinfo"), target, &MountEntry::target);
 }
 
 TEST_CASE("MountsAndUnmountsAtAPathWithASpace") {

@@ -57,7 +57,6 @@ class Prose {
 };
 // NOLINTEND(google-explicit-constructor)
 
-inline std::string_view format_as(const Prose& prose) { return prose.text(); }
 std::ostream& operator<<(std::ostream& out, const Prose& prose);
 
 // `markup` must be our own text. In it, <--name> is an option, [square brackets] enclose what needs
@@ -67,7 +66,7 @@ Prose FromMarkup(std::string_view markup, std::initializer_list<Prose> arguments
 inline Prose AsProse(const Prose& prose) { return prose; }
 template <typename T>
 Prose AsProse(const T& value) {
-  return fmt::to_string(value);
+  return fmt::format("{}", value);
 }
 
 // Offer("add the missing file[, or use <--to-revision> {}]", revision)
@@ -78,3 +77,10 @@ Prose Offer(fmt::format_string<const Arguments&...> markup, const Arguments&... 
 }
 
 }  // namespace rescue
+
+template <>
+struct fmt::formatter<rescue::Prose> : formatter<string_view> {
+  auto format(const rescue::Prose& prose, format_context& context) const {
+    return formatter<string_view>::format(prose.text(), context);
+  }
+};

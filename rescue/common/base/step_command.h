@@ -2,6 +2,8 @@
 // and each interface can render it. Any other program's command is shell text.
 #pragma once
 
+#include <fmt/format.h>
+
 #include <span>
 #include <string>
 #include <string_view>
@@ -55,10 +57,15 @@ struct StepCommand {
 };
 // NOLINTEND(google-explicit-constructor)
 
-inline std::string format_as(const StepCommand& command) { return command.text(); }
-
 // etcd-rescue VERB TARGET OPTIONS
 StepCommand RescueCommand(std::string_view verb, std::string target = {},
                           std::vector<CommandOption> options = {});
 
 }  // namespace rescue
+
+template <>
+struct fmt::formatter<rescue::StepCommand> : formatter<string_view> {
+  auto format(const rescue::StepCommand& command, format_context& context) const {
+    return formatter<string_view>::format(command.text(), context);
+  }
+};

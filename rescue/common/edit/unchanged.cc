@@ -46,7 +46,7 @@ Status CheckWitnesses(const FileView& data, const JournalPlan& plan, std::size_t
     if (!path) continue;
     RETURN_IF_ERROR(CheckWitness(data, witness, *path));
     // An empty database has no content to compare, and etcd starts on it until a rebuild moves it.
-    if (step > 0 || witness.size > 0 || std::ranges::contains(plan.former, *path, &Former::path)) {
+    if (step > 0 || witness.size > 0 || compat::Contains(plan.former, *path, &Former::path)) {
       continue;
     }
     const auto status = data.Stat(*path);
@@ -153,7 +153,7 @@ Status CheckUntouched(const FileView& data, const Journal& journal, std::size_t 
   ASSIGN_OR_RETURN(const auto files, FilesOfMembers(data, plan));
   for (const std::string& path : files) {
     const auto former = FormerPath(names, step, path);
-    if (!former || std::ranges::contains(plan.former, *former, &Former::path)) continue;
+    if (!former || compat::Contains(plan.former, *former, &Former::path)) continue;
     ASSIGN_OR_RETURN(const FileStatus status, data.Stat(path));
     if (status.modified > journal.modified) return Changed(path, "was modified after the change");
   }

@@ -165,7 +165,7 @@ std::string DescribeTornDatabase(const etcd::Findings& findings) {
   constexpr std::string_view kCodes[] = {"backend-damaged", "bolt-truncated", "record-unreadable",
                                          "values-damaged"};
   for (const etcd::Diagnosis& found : etcd::Diagnose(findings)) {
-    if (std::ranges::contains(kCodes, found.code)) return found.text;
+    if (compat::Contains(kCodes, found.code)) return found.text;
   }
   return findings.amends.empty() ? "" : "the database needs a repair";
 }

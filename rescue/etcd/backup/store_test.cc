@@ -99,12 +99,9 @@ TEST_CASE("TwoStoresInOneFolderMustBeToldApart") {
   CHECK(store.error().code == "several-stores");
   CHECK(OnlyStore(*ListStore(**view, "etcd-events")));
   CHECK(OnlyStore(*ListStore(**view, "etcd-main/v2")));
-  CHECK(OnlyStore(*ListStore(**view, "nowhere").or_else([](const Error& error) {
-          CHECK(error.code == "not-found");
-          return Result<Catalogue>(Catalogue());
-        }))
-            .error()
-            .code == "no-backup");
+  const auto nowhere = ListStore(**view, "nowhere");
+  if (!nowhere) CHECK(nowhere.error().code == "not-found");
+  CHECK(OnlyStore(nowhere.value_or(Catalogue())).error().code == "no-backup");
 }
 
 TEST_CASE("ForeignFilesAndLinksAreListedAndLeftAlone") {

@@ -183,7 +183,7 @@ class Ranker {
       const auto& own_alarms = copies_[copy].corrupt_members;
       const std::uint64_t id = copies_[copy].member_id;
       if (id != 0 && CountMembers(rival) >= CountMembers(history) &&
-          (std::ranges::contains(alarms, id) || std::ranges::contains(own_alarms, id)) &&
+          (compat::Contains(alarms, id) || compat::Contains(own_alarms, id)) &&
           !HasCorruptAlarm(witness, copies_)) {
         suspicion = Suspicion::kCorruptAlarm;
       }

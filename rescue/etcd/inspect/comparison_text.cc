@@ -169,7 +169,7 @@ void WarnAboutRecommended(Comparison& comparison) {
   if (HasCorruptAlarm(best, comparison.survivors)) {
     comparison.warnings.push_back(fmt::format(
         "etcd has raised a CORRUPT alarm for {}, and no other survivor is better", best.label));
-  } else if (std::ranges::contains(best.corrupt_members, std::uint64_t{0})) {
+  } else if (compat::Contains(best.corrupt_members, std::uint64_t{0})) {
     comparison.warnings.emplace_back(
         "etcd has raised a CORRUPT alarm without a member ID: compare the hashes of all members to "
         "find the corrupt one");
@@ -321,7 +321,7 @@ void NoteOpenChoice(Comparison& comparison) {
 bool HasCorruptAlarm(const Copy& copy, const std::vector<Copy>& all) {
   return copy.member_id != 0 && std::ranges::any_of(all, [&](const Copy& other) {
            return other.cluster_id == copy.cluster_id &&
-                  std::ranges::contains(other.corrupt_members, copy.member_id);
+                  compat::Contains(other.corrupt_members, copy.member_id);
          });
 }
 

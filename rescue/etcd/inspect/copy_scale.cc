@@ -18,7 +18,7 @@ RevisionScale WithoutWholeUnits(const Copy& copy) {
 
 // A copy that has gone past a bump may have it too, unless it has writes at the skipped revisions.
 bool MayHaveBump(const Copy& copy, const RevisionBump& bump) {
-  if (std::ranges::contains(copy.bumps, bump.to, &RevisionBump::to)) return true;
+  if (compat::Contains(copy.bumps, bump.to, &RevisionBump::to)) return true;
   const bool is_in_other_bump = std::ranges::any_of(copy.bumps, [&](const RevisionBump& own) {
     return own.from < bump.to && bump.from < own.to;
   });

@@ -203,7 +203,7 @@ Status CheckPeerUrl(std::string_view url) {
   if (host.empty()) return refuse("the address must have the form host:port");
   // Pasted from a message of ours, or from a manual.
   constexpr std::string_view kStandIns[] = {"ADDRESS", "HERE", "HOST", "IP", "NODE"};
-  if (std::ranges::contains(kStandIns, host)) {
+  if (compat::Contains(kStandIns, host)) {
     return refuse(fmt::format("{} is a placeholder for the node's own address", host));
   }
   return {};
@@ -248,8 +248,7 @@ bool LogIsForeign(const Findings& findings) {
 
 bool IsMemberOfBackend(const Findings& findings) {
   if (!findings.log || !findings.backend) return false;
-  return std::ranges::contains(findings.backend->members, findings.log->metadata.node_id,
-                               &Member::id);
+  return compat::Contains(findings.backend->members, findings.log->metadata.node_id, &Member::id);
 }
 
 Result<Identity> Identify(const Findings& findings, const std::string& name) {

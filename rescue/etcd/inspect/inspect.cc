@@ -450,8 +450,7 @@ std::uint64_t Findings::CommitIndex() const {
 
 const AlarmAt* Findings::NextAlarm() const {
   const auto next = std::ranges::find_if(alarm_requests, [&](const AlarmAt& at) {
-    return at.request.activate &&
-           !(backend && std::ranges::contains(backend->alarms, at.request.alarm));
+    return at.request.activate && !(backend && compat::Contains(backend->alarms, at.request.alarm));
   });
   return next == alarm_requests.end() ? nullptr : &*next;
 }

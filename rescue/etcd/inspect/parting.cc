@@ -84,7 +84,7 @@ bool BreaksOrderOfWrites(const PairSide& a, const PairSide& b) {
 }
 
 bool IsSeenToDiffer(const Copy& copy, const Copy& other) {
-  return !other.member_name.empty() && std::ranges::contains(copy.differs_from, other.member_name);
+  return !other.member_name.empty() && compat::Contains(copy.differs_from, other.member_name);
 }
 
 // All evidence about one pair of copies.

@@ -130,9 +130,9 @@ class Reconstructor {
     const RootPage& root = roots_.front();
     const Backend backend = ReadSmallBuckets(root.database());
     commit_.rules = RulesOf(backend);
-    lists_other_members_ = findings_.log && !backend.members.empty() &&
-                           !std::ranges::contains(backend.members, findings_.log->metadata.node_id,
-                                                  &raftlog::Member::id);
+    lists_other_members_ =
+        findings_.log && !backend.members.empty() &&
+        !compat::Contains(backend.members, findings_.log->metadata.node_id, &raftlog::Member::id);
     commit_.last_revision = root.last_revision;
     ASSIGN_OR_RETURN(commit_.leases, ReadLeaseIds(root));
     return {};

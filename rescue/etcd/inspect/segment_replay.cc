@@ -125,8 +125,7 @@ class SegmentReplayer {
       KeyRequest granting;
       granting.kind = RequestKind::kLeaseGrant;
       granting.lease = lease;
-      if (lease != 0 && !std::ranges::contains(write.expired_leases, lease))
-        space.Take(granting, {});
+      if (lease != 0 && !compat::Contains(write.expired_leases, lease)) space.Take(granting, {});
     };
     grant(request.lease);
     ForEachWrite(request, [&](const Operation& it) { grant(it.lease); });

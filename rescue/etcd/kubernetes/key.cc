@@ -49,7 +49,7 @@ std::optional<KeyParts> SplitKey(std::string_view key, KeyPrefix prefix) {
     break;
   }
   if (found.resource.empty()) found.resource = Take(rest);
-  if (std::ranges::contains(kNotKept, found.resource)) return std::nullopt;
+  if (compat::Contains(kNotKept, found.resource)) return std::nullopt;
   if (found.resource.contains('.')) found.group = std::exchange(found.resource, Take(rest));
   if (rest.contains('/')) found.space = Take(rest);
   found.name = rest;
@@ -91,7 +91,7 @@ std::string Singular(std::string_view resource) {
 bool IsRenewedKey(std::string_view key, KeyPrefix prefix) {
   const std::size_t length = PrefixIn(key, prefix).size();
   std::string_view rest = key.substr(length);
-  return length != 0 && std::ranges::contains(kNotKept, Take(rest));
+  return length != 0 && compat::Contains(kNotKept, Take(rest));
 }
 
 bool IsObjectKey(std::string_view key, KeyPrefix prefix) {

@@ -117,7 +117,7 @@ void Admission::RewindAlarms(std::span<const AlarmRequest> changes, std::span<co
   }
   // A repair clears alarms in the database, and the WAL does not show when.
   for (const auto& [key, is_set] : is_set_in_the_end) {
-    if (is_set && !std::ranges::contains(stored, Alarm{key.second, key.first})) {
+    if (is_set && !compat::Contains(stored, Alarm{key.second, key.first})) {
       StateOf(key.first).is_ever_in_doubt = true;
     }
   }

@@ -226,7 +226,7 @@ Result<KeySpaceHash> HashKeySpace(const bolt::Database& database, const HashOpti
     if (options.progress) options.progress(done, total);
   };
   ASSIGN_OR_RETURN(const std::vector<bool> visible, FindVisible(database, made, progress));
-  bool leave_out = options.compact_revision || std::ranges::contains(visible, true);
+  bool leave_out = options.compact_revision || compat::Contains(visible, true);
   if (!leave_out) {
     ASSIGN_OR_RETURN(leave_out, AnyKeyLives(database, made.revision));
   }

@@ -16,20 +16,20 @@ using protozero::pbf_wire_type;
 bool HasFields(ByteView message, std::initializer_list<std::uint32_t> numbers,
                std::initializer_list<std::uint32_t> texts,
                const std::function<bool(std::uint32_t, ByteView)>& take = {}) {
-  return ReadFields(message, "record",
-                    [&](ProtoReader& field) {
-                      const std::uint32_t tag = field.tag();
-                      if (std::ranges::contains(numbers, tag) &&
-                          !field.has_wire_type(pbf_wire_type::varint)) {
-                        return false;
-                      }
-                      if (!std::ranges::contains(texts, tag)) {
-                        field.skip();
-                        return true;
-                      }
-                      ByteView text;
-                      return TakeValue(field, text) && (!take || take(tag, text));
-                    })
+  return ReadFields(
+             message, "record",
+             [&](ProtoReader& field) {
+               const std::uint32_t tag = field.tag();
+               if (compat::Contains(numbers, tag) && !field.has_wire_type(pbf_wire_type::varint)) {
+                 return false;
+               }
+               if (!compat::Contains(texts, tag)) {
+                 field.skip();
+                 return true;
+               }
+               ByteView text;
+               return TakeValue(field, text) && (!take || take(tag, text));
+             })
       .has_value();
 }
 

@@ -144,7 +144,7 @@ bool ChangesUsers(std::uint32_t field) {
                                        kRoleDeleteField,
                                        kRoleGrantPermissionField,
                                        kRoleRevokePermissionField};
-  return std::ranges::contains(kFields, field);
+  return compat::Contains(kFields, field);
 }
 
 Fact Users::Permit(const KeyRequest& request) const {
@@ -194,7 +194,7 @@ bool Users::Change(const KeyRequest& request) {
 bool Users::AddStoredUser(std::string_view name, ByteView record) {
   std::vector<std::string> roles;
   if (!ReadMessage(record, "user", Field{3, roles})) return false;
-  if (std::ranges::contains(roles, kRootName)) administrators.emplace(name);
+  if (compat::Contains(roles, kRootName)) administrators.emplace(name);
   roles_of_user[std::string(name)] = {roles.begin(), roles.end()};
   return true;
 }

@@ -65,7 +65,7 @@ class TailExaminer {
     return alarm.type == AlarmType::kNoSpace ||
            (alarm.type == AlarmType::kCorrupt && change_.clears_corrupt);
   }
-  bool Has(AlarmType type) const { return std::ranges::contains(tail_.alarms, type, &Alarm::type); }
+  bool Has(AlarmType type) const { return compat::Contains(tail_.alarms, type, &Alarm::type); }
 
   // Under CORRUPT, etcd rejects these, and etcd 3.4 and 3.5 check no permissions for the others.
   static bool MayChangeState(const KeyRequest& request) {
@@ -123,7 +123,7 @@ std::vector<Alarm> AlarmsClearedAhead(const Findings& findings) {
   if (findings.MinorVersion() != 3004) return {};
   std::vector<Alarm> cleared = findings.applied_alarms;
   std::erase_if(cleared, [&](const Alarm& alarm) {
-    return std::ranges::contains(findings.backend->alarms, alarm) ||
+    return compat::Contains(findings.backend->alarms, alarm) ||
            std::ranges::none_of(findings.alarm_requests, [&](const AlarmAt& at) {
              return at.request.deactivate && at.request.alarm == alarm;
            });

@@ -1,7 +1,6 @@
 // Survivors whose past is not the usual one: each of these kinds was met in the field, or by the
 // generator of random pasts.
 #include <catch2/catch_test_macros.hpp>
-#include <format>
 
 #include "rescue/common/edit/overlay.h"
 #include "rescue/etcd/bolt/both_metas_testing.h"
@@ -186,10 +185,10 @@ TEST_CASE("AJoinerGetsTheBackendThatTheLogDoesNotExplain") {
 // Somebody copied the db of a backup over the one in use.
 TEST_CASE("ABackendOfAnotherPastIsMadeAnewFromTheLog") {
   const auto log = Inspect(*Unpacked("3516-leader").Files()).value().log;
-  const std::string member = std::format("{:x}", log->metadata.node_id);
+  const std::string member = fmt::format("{:x}", log->metadata.node_id);
   const ChangedSurvivor survivor(
       "3516-leader", "members", BytesOfText(member),
-      BytesOfText(std::format(R"({{"id":{},"peerURLs":["http://10.0.0.9:2380"],"name":"it"}})",
+      BytesOfText(fmt::format(R"({{"id":{},"peerURLs":["http://10.0.0.9:2380"],"name":"it"}})",
                               log->metadata.node_id)),
       "3530-learner");
   CHECK(survivor.findings.history->answer == Continuity::kDiffers);

@@ -164,7 +164,7 @@ Status NeedAccepted(const PlanOptions& options, std::string_view code, std::stri
 
 Status NeedKnownVersion(const Findings& findings, const PlanOptions& options) {
   const unsigned minor = findings.MinorVersion();
-  if (minor == 0 || std::ranges::contains(kVersions, minor, &Version::minor)) return {};
+  if (minor == 0 || compat::Contains(kVersions, minor, &Version::minor)) return {};
   const unsigned first = std::begin(kVersions)->minor;
   const unsigned last = std::prev(std::end(kVersions))->minor;
   return NeedAccepted(

@@ -78,7 +78,7 @@ TEST_CASE("KeysThatAreReadBeforeEtcdStartsAreInTheRebuiltDatabase") {
   const auto rehearsed = Rehearse(*files, findings, *plan);
   if (!rehearsed) FAIL(rehearsed.error().message);
   const auto rebuilt = edit::MakeOverlay(*files, plan->edits).value();
-  CHECK(std::ranges::contains(list(*rebuilt, options.keys_read_first), oldest));
+  CHECK(compat::Contains(list(*rebuilt, options.keys_read_first), oldest));
 }
 
 // What the log compares is raised as well, and whoever joins begins where the survivor did.

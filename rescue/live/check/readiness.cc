@@ -88,9 +88,7 @@ class LookAhead {
   }
 
  private:
-  bool Has(Topic topic) const {
-    return std::ranges::contains(ready_.concerns, topic, &Concern::topic);
-  }
+  bool Has(Topic topic) const { return compat::Contains(ready_.concerns, topic, &Concern::topic); }
   void Worry(Topic topic, std::string text, std::string mend = {}) {
     ready_.concerns.push_back({topic, std::move(text), std::move(mend)});
   }

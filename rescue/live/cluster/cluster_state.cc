@@ -85,7 +85,7 @@ causes::ClusterState ParseClusterState(std::string_view health, std::string_view
   }
   std::vector<etcd::Alarm> alarms = ParseAlarmMetrics(metrics);
   for (const auto& [name, type] : kAlarmNames) {
-    if (health.contains(name) && !std::ranges::contains(alarms, type, &etcd::Alarm::type)) {
+    if (health.contains(name) && !compat::Contains(alarms, type, &etcd::Alarm::type)) {
       alarms.push_back({0, type});
     }
   }

@@ -23,8 +23,8 @@ Peer AskWithoutLogin(const datadir::Target& target, Peer peer) {
                                             "https://" + server.Authority()};
   Peer probed = ProbePeers(target, {}, {{0, url, guesses, {url}}}).front();
   const auto own = std::ranges::find_if(probed.members, [&](const raftlog::Member& member) {
-    return std::ranges::contains(member.peer_urls, probed.url) ||
-           std::ranges::contains(member.client_urls, url);
+    return compat::Contains(member.peer_urls, probed.url) ||
+           compat::Contains(member.client_urls, url);
   });
   // Another etcd of the same machine may have that port.
   const auto has_same_port = [&](const std::string& its) {

@@ -104,12 +104,12 @@ class UnaryCall {
   }
 
   static void SetCallbacks(nghttp2_session_callbacks* callbacks) {
-    ::nghttp2_session_callbacks_set_send_callback2(
+    ::nghttp2_session_callbacks_set_send_callback(
         callbacks,
         [](nghttp2_session*, const std::uint8_t* data, std::size_t size, int,
-           void* self) -> nghttp2_ssize {
+           void* self) -> ssize_t {
           const int error = Guarded(self, &UnaryCall::Write, ViewOf(data, size));
-          return error != 0 ? error : static_cast<nghttp2_ssize>(size);
+          return error != 0 ? error : static_cast<ssize_t>(size);
         });
     ::nghttp2_session_callbacks_set_send_data_callback(
         callbacks, [](nghttp2_session*, nghttp2_frame*, const std::uint8_t* header,
@@ -175,7 +175,7 @@ class UnaryCall {
     const ub32 length(static_cast<std::uint32_t>(request.message.size()));
     unsent_prefix_ = '\0' + std::string(AsText(BytesOf(length)));
     unsent_message_ = request.message;
-    nghttp2_data_provider2 body{};
+    nghttp2_data_provider body{};
     body.read_callback = [](nghttp2_session*, std::int32_t, std::uint8_t*, std::size_t room,
                             std::uint32_t* flags, nghttp2_data_source*, void* self) {
       const auto& call = *static_cast<UnaryCall*>(self);
@@ -183,10 +183,10 @@ class UnaryCall {
       // The message is not copied, because it may contain a password.
       *flags |= NGHTTP2_DATA_FLAG_NO_COPY;
       if (left <= room) *flags |= NGHTTP2_DATA_FLAG_EOF;
-      return static_cast<nghttp2_ssize>(std::min(left, room));
+      return static_cast<ssize_t>(std::min(left, room));
     };
-    return Checked(::nghttp2_submit_request2(session_.get(), nullptr, headers.data(),
-                                             headers.size(), &body, nullptr));
+    return Checked(::nghttp2_submit_request(session_.get(), nullptr, headers.data(), headers.size(),
+                                            &body, nullptr));
   }
 
   static Status Checked(int result) {
@@ -196,7 +196,7 @@ class UnaryCall {
 
   Status Receive(std::span<const char> bytes) {
     const std::size_t before = response_.size();
-    const nghttp2_ssize used = ::nghttp2_session_mem_recv2(
+    const ssize_t used = ::nghttp2_session_mem_recv(
         session_.get(), reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size());
     if (outcome_) return {};
     if (used == NGHTTP2_ERR_CALLBACK_FAILURE || used == NGHTTP2_ERR_NOMEM) throw std::bad_alloc();

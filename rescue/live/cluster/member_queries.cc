@@ -92,7 +92,7 @@ std::optional<bool> AskWhetherHasLeader(http::Client& client, const TlsFiles& tl
                                             failure::kUnreachable, failure::kConnectTimeout,
                                             failure::kTimeout};
   const auto metrics = client.Send({.origin = url, .path = "/metrics"});
-  if (!metrics && std::ranges::contains(kNoServer, metrics.error().code)) return std::nullopt;
+  if (!metrics && compat::Contains(kNoServer, metrics.error().code)) return std::nullopt;
   const std::size_t at = metrics ? metrics->body.find(kMetric) : std::string::npos;
   if (at == std::string::npos) {
     const auto status = EtcdClient({LoadTlsForProbe(tls), {}, {}}).GetStatus(url);

@@ -172,12 +172,12 @@ class Probe {
     std::vector<std::string> urls = peer.member.client_urls;
     const bool is_local = IsLocal(peer);
     const auto listed = std::ranges::find_if(peer.members, [&](const Member& member) {
-      return member.id == peer.member.id || std::ranges::contains(member.peer_urls, peer.url);
+      return member.id == peer.member.id || compat::Contains(member.peer_urls, peer.url);
     });
     // The entry of a member that has moved has its old addresses.
     const bool is_current =
         listed != peer.members.end() &&
-        (is_local ? urls.empty() : std::ranges::contains(listed->peer_urls, peer.url));
+        (is_local ? urls.empty() : compat::Contains(listed->peer_urls, peer.url));
     if (is_current) urls = listed->client_urls;
     // On another host, a loopback URL would lead to this node's own etcd.
     const auto is_here = [](const std::string& url) {

@@ -62,7 +62,7 @@ VoterCount CountVoters(const Peer& viewer, const std::vector<Peer>& peers, std::
   std::vector<raftlog::Member> members = viewer.members;
   if (members.empty()) {
     for (const Peer& peer : peers) members.push_back(peer.member);
-    if (self_id == 0 || !std::ranges::contains(members, self_id, &raftlog::Member::id)) {
+    if (self_id == 0 || !compat::Contains(members, self_id, &raftlog::Member::id)) {
       members.emplace_back();
     }
   }

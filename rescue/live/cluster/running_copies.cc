@@ -13,7 +13,7 @@ constexpr std::chrono::seconds kToTellPosition{3};
 
 bool MayHaveParted(const Peer& peer, const causes::Observations& seen) {
   return peer.member.id == 0 || peer.cluster_id != seen.data.cluster_id ||
-         !std::ranges::contains(peer.members, seen.self.member.id, &raftlog::Member::id);
+         !compat::Contains(peer.members, seen.self.member.id, &raftlog::Member::id);
 }
 
 bool AreInSameCluster(const causes::MemberState& a, const causes::MemberState& b) {

@@ -45,15 +45,15 @@ bool IsDirectoryAt(int directory, const char* name) {
 std::optional<unsigned> DepthOf(const WaitingDirectory& parent, std::string_view name) {
   const std::string path = fmt::format("{}/{}", parent.path, name);
   // Rootless Docker and Podman keep their volumes in .local.
-  if ((name.starts_with('.') && name != ".local") || std::ranges::contains(kSkippedNames, name) ||
-      std::ranges::contains(kSkippedPaths, path) || std::ranges::contains(kSystemTrees, path)) {
+  if ((name.starts_with('.') && name != ".local") || compat::Contains(kSkippedNames, name) ||
+      compat::Contains(kSkippedPaths, path) || compat::Contains(kSystemTrees, path)) {
     return std::nullopt;
   }
   const bool leads_to_copies = fmt::format("{}/", kUpgradeCopies).starts_with(path + "/");
   if (leads_to_copies) return parent.depth + 1;
   if (!parent.path.empty() && kUpgradeCopies.starts_with(parent.path + "/")) return std::nullopt;
   const auto has_word = [&](std::string_view word) { return name.contains(word); };
-  const bool is_whole = !parent.path.empty() || std::ranges::contains(kScannedTrees, name) ||
+  const bool is_whole = !parent.path.empty() || compat::Contains(kScannedTrees, name) ||
                         std::ranges::any_of(kScannedWords, has_word);
   if (!is_whole) return kMaxScanDepth;
   return parent.depth < kMaxScanDepth ? std::optional(parent.depth + 1) : std::nullopt;

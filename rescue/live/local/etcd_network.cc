@@ -27,10 +27,9 @@ pid_t FindOtherMembersProcess(const datadir::Target& target) {
   const std::vector<raftlog::Member> others = observe::ConfiguredMembers(*target.manifest()).others;
   const node::LocalCluster cluster = node::FindLocalCluster(target.name);
   for (const node::Running& running : node::RunningEtcds()) {
-    if (std::ranges::contains(others, running.manifest.initial_advertise_peer_urls,
-                              &raftlog::Member::peer_urls) &&
-        std::ranges::contains(cluster, "/" + running.data_directory,
-                              &node::LocalMember::directory) &&
+    if (compat::Contains(others, running.manifest.initial_advertise_peer_urls,
+                         &raftlog::Member::peer_urls) &&
+        compat::Contains(cluster, "/" + running.data_directory, &node::LocalMember::directory) &&
         !host::SharesNetworkWith(running.process)) {
       return running.process;
     }

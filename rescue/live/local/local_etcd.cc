@@ -114,8 +114,8 @@ LocalEtcd::State LocalEtcd::Look() {
   if (process_.id() != 0) {
     // A program that embeds etcd may have any name, but it listens for peers and clients.
     const auto listens = [&] {
-      return std::ranges::contains(host::TcpSocketsOf(process_.id()), host::Socket::State::kListens,
-                                   &host::Socket::state);
+      return compat::Contains(host::TcpSocketsOf(process_.id()), host::Socket::State::kListens,
+                              &host::Socket::state);
     };
     const bool is_etcd = process_.id() != ::getpid() && (IsEtcdProgram(process_) || listens());
     return state_ = is_etcd ? State::kRunning : State::kForeignHolder;

@@ -17,7 +17,7 @@ std::vector<std::string> UrlsInLines(const std::vector<std::string>& lines,
     for (std::string url :
          node::SplitList(line.substr(start, line.find_first_of("\" ", start) - start))) {
       url.erase(0, url.find('=') + 1);
-      if (etcd::CheckPeerUrls({url}) && !std::ranges::contains(urls, url)) urls.push_back(url);
+      if (etcd::CheckPeerUrls({url}) && !compat::Contains(urls, url)) urls.push_back(url);
     }
   }
   return urls;

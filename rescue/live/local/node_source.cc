@@ -126,7 +126,7 @@ void NodeSource::CompleteConfiguration(Observation& observation) {
   }
   if (configuration.version == 0) configuration.version = log_.version;
   for (const std::string& url : FindExpectedOwnUrl(log_)) {
-    if (!std::ranges::contains(observation.seen.self.member.peer_urls, url) && IsLocalUrl(url)) {
+    if (!compat::Contains(observation.seen.self.member.peer_urls, url) && IsLocalUrl(url)) {
       configuration.new_peer_urls = {url};
     }
   }
@@ -151,7 +151,7 @@ void NodeSource::PrepareChoice(Observation& observation) {
   AskRevisions(target, survey_, seen);
   CompareWithClusters(survey_, observation);
   const bool has_leader =
-      std::ranges::contains(seen.others, Reach::kHasLeader, &causes::MemberState::reach);
+      compat::Contains(seen.others, Reach::kHasLeader, &causes::MemberState::reach);
   if (seen.data.state == causes::DataState::kEmpty) {
     AskRevisionOfSmallCluster(target, survey_, seen);
     const bool is_of_node = target.node && !target.is_copy();

@@ -53,7 +53,7 @@ ProbedMounts& Probed() {
 
 bool HasDeadMount() {
   const std::scoped_lock lock(Probed().mutex);
-  return std::ranges::contains(std::views::values(Probed().responds), false);
+  return compat::Contains(std::views::values(Probed().responds), false);
 }
 
 bool ProbeMount(const std::string& mount_point) {
@@ -77,7 +77,7 @@ bool ProbeMount(const std::string& mount_point) {
 }  // namespace
 
 bool IsRemoteFileSystem(std::string_view type) {
-  return std::ranges::contains(kRemoteTypes, type.substr(0, type.find('.')));
+  return compat::Contains(kRemoteTypes, type.substr(0, type.find('.')));
 }
 
 const std::set<std::string>& RemoteMountPoints() {

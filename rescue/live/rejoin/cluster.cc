@@ -21,7 +21,7 @@ constexpr int kMismatchesToBelieve = 2;
 
 void AddEndpoints(std::vector<std::string>& endpoints, const std::vector<std::string>& more) {
   for (const std::string& url : more) {
-    if (endpoints.size() < kMaxEndpoints && !std::ranges::contains(endpoints, url)) {
+    if (endpoints.size() < kMaxEndpoints && !compat::Contains(endpoints, url)) {
       endpoints.push_back(url);
     }
   }
@@ -83,7 +83,7 @@ std::vector<const Contact*> DistinctClusters(const std::vector<Contact>& contact
   for (const Contact& contact : contacts) {
     const auto is_same = [&](const Contact* other) {
       return other->status->cluster_id == contact.status->cluster_id &&
-             std::ranges::contains(other->members, contact.status->leader, &raftlog::Member::id);
+             compat::Contains(other->members, contact.status->leader, &raftlog::Member::id);
     };
     if (HasLeader(contact) && !IsOwnCluster(contact, local) &&
         std::ranges::none_of(clusters, is_same)) {
@@ -282,7 +282,7 @@ Result<Cluster> ClusterWatcher::Survey() {
 
 Fact ClusterWatcher::ServesOtherCluster() const {
   const bool has_other_voters =
-      std::ranges::contains(local_.others, false, &raftlog::Member::is_learner);
+      compat::Contains(local_.others, false, &raftlog::Member::is_learner);
   if (!local_.is_running || local_.cluster_id == cluster_id_ || !has_other_voters)
     return Fact::No();
   raftlog::Member self = local_.in_data.value_or(raftlog::Member());

@@ -40,7 +40,7 @@ TEST_CASE("AFailedStatStopsTheMoveAndARepeatedRunFinishesIt") {
     REQUIRE(member.Begin({}));
 
     const auto move = [&] {
-      return member.PlaceGuard(stop).and_then([&] { return member.MoveAside(stop); });
+      return compat::AndThen(member.PlaceGuard(stop), [&] { return member.MoveAside(stop); });
     };
     const Status moved = move();
     REQUIRE_FALSE(moved);

@@ -134,7 +134,7 @@ Status NewMember::CheckQuota(const Cluster& cluster, const ClusterMember& own,
   bool is_too_small = quota_ != 0 && quota_ <= leader.db_size;
   if (!is_too_small && (!leader.errors.empty() || always_list_alarms)) {
     ASSIGN_OR_RETURN(const auto alarms, client_.ListAlarms(cluster.leader().endpoint));
-    is_too_small = std::ranges::contains(alarms, etcd::Alarm{id_, etcd::AlarmType::kNoSpace});
+    is_too_small = compat::Contains(alarms, etcd::Alarm{id_, etcd::AlarmType::kNoSpace});
   }
   if (!is_too_small) return {};
   Error error(ErrorKind::kVerificationFailed, "quota-too-small",

@@ -52,7 +52,7 @@ struct Cluster {
     return each.status && each.status->leader == leader_id;
   }
   bool IsCorrupt(std::uint64_t member_id) const {
-    return std::ranges::contains(alarms, etcd::Alarm{member_id, etcd::AlarmType::kCorrupt});
+    return compat::Contains(alarms, etcd::Alarm{member_id, etcd::AlarmType::kCorrupt});
   }
 };
 

@@ -88,7 +88,7 @@ class Azure final : public Provider {
     request.query = {{"restype", "container"}, {"comp", "list"}, {"prefix", prefix}};
     if (!include.empty()) request.query["include"] = include;
     for (;;) {
-      ASSIGN_OR_RETURN(const Element root, ask(request).and_then(XmlOf));
+      ASSIGN_OR_RETURN(const Element root, compat::AndThen(ask(request), XmlOf));
       for (const Element& blob : root["Blobs"].children) {
         if (blob.name != "Blob" || IsExcluded(blob["Tags"])) continue;
         const Element& properties = blob["Properties"];

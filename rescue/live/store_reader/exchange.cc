@@ -19,7 +19,7 @@ constexpr int kCorrections = 5;
 // 498 and 509 are no standard ones: Swift's rate limit, and that of stores which count bytes.
 bool IsPassing(const Answer& answer) {
   constexpr int kPassing[] = {408, 429, 498, 500, 502, 503, 504, 509};
-  return std::ranges::contains(kPassing, answer.status) || CodeIn(answer) == "RequestTimeout";
+  return compat::Contains(kPassing, answer.status) || CodeIn(answer) == "RequestTimeout";
 }
 
 }  // namespace

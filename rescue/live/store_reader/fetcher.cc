@@ -60,7 +60,7 @@ Fetcher::PiecePtr Fetcher::Add(std::size_t object, std::uint64_t from, bool at_o
 
 void Fetcher::FetchAhead(const PiecePtr& read) {
   // Somebody who looks here and there reads no further.
-  if (!read->continues && !std::ranges::contains(order_, read->object)) return;
+  if (!read->continues && !compat::Contains(order_, read->object)) return;
   PiecePtr last = read;
   for (std::uint64_t ahead = 0; ahead < kAhead; ahead += last->bytes.size()) {
     std::size_t object = last->object;
@@ -100,7 +100,7 @@ Result<std::size_t> Fetcher::Read(std::size_t object, std::uint64_t offset,
 
 void Fetcher::WillRead(std::size_t object) {
   const std::scoped_lock lock(mutex_);
-  if (!std::ranges::contains(order_, object)) order_.push_back(object);
+  if (!compat::Contains(order_, object)) order_.push_back(object);
 }
 
 void Fetcher::Work() {

@@ -32,7 +32,7 @@ class S3 : public Provider {
 
   bool Learn(const Answer& refusal) override {
     const auto root = ParseXml(refusal.body);
-    if (root && std::ranges::contains(kWantBucketInHost, (*root)["Code"].text)) {
+    if (root && compat::Contains(kWantBucketInHost, (*root)["Code"].text)) {
       return std::exchange(by_path_, false);
     }
     std::string region = refusal.Header("x-amz-bucket-region");
@@ -109,7 +109,7 @@ class S3 : public Provider {
     Request request = To("");
     request.query = {{"list-type", "2"}, {"prefix", prefix}};
     for (;;) {
-      ASSIGN_OR_RETURN(const Element root, ask(request).and_then(XmlOf));
+      ASSIGN_OR_RETURN(const Element root, compat::AndThen(ask(request), XmlOf));
       for (const Element& each : root.children) {
         if (each.name == "Contents") listing.objects.push_back(ObjectOf(each));
       }
@@ -127,7 +127,7 @@ class S3 : public Provider {
     Request request = To("");
     request.query = {{"versions", ""}, {"prefix", prefix}};
     for (;;) {
-      ASSIGN_OR_RETURN(const Element root, ask(request).and_then(XmlOf));
+      ASSIGN_OR_RETURN(const Element root, compat::AndThen(ask(request), XmlOf));
       for (const Element& each : root.children) {
         if (each.name == "DeleteMarker" && each["IsLatest"].text == "true") {
           keys[each["Key"].text].deleted = true;
@@ -218,7 +218,7 @@ class Amazon final : public S3 {
                          {"RoleSessionName", "etcd-rescue"},
                          {"WebIdentityToken", access_.Field("token")}};
     ASSIGN_OR_RETURN(const Element root,
-                     LogInAt(connections, PostForm(service, form)).and_then(XmlOf));
+                     compat::AndThen(LogInAt(connections, PostForm(service, form)), XmlOf));
     const Element& given = root["AssumeRoleWithWebIdentityResult"]["Credentials"];
     key_.id = given["AccessKeyId"].text;
     key_.secret = given["SecretAccessKey"].text;

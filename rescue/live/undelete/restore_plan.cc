@@ -95,7 +95,7 @@ void Planner::ListLeases() {
   for (const std::string& key : deleted_.leases()) {
     const std::string place = key.substr(deleted_.KeyOf(key, kLeasePath).size());
     if (request_.selector.empty() ||
-        std::ranges::contains(request_.selector.names, place.substr(0, place.find('/')))) {
+        compat::Contains(request_.selector.names, place.substr(0, place.find('/')))) {
       plan_.missing.left_out.push_back({"lease " + Printable(place, 400), &kubernetes::kRecreated});
     }
   }

@@ -231,9 +231,9 @@ TEST_CASE("SettingsOfObjectsThatControllersRecreateAreRestoredByAPatch") {
   cluster.Create("serviceaccounts/shop/default", "v1 ServiceAccount");
   const Text patch =
       R"(kubectl patch serviceaccounts/default -n shop --type=merge -p '{"imagePullSecrets":[{"name":"pull"}]}')";
-  CHECK(std::ranges::contains(cluster.Plan().missing.then, patch));
+  CHECK(compat::Contains(cluster.Plan().missing.then, patch));
   cluster.Patch("serviceaccounts/shop/default", R"({"imagePullSecrets":[{"name":"pull"}]})");
-  CHECK_FALSE(std::ranges::contains(cluster.Plan().missing.then, patch));
+  CHECK_FALSE(compat::Contains(cluster.Plan().missing.then, patch));
 }
 
 TEST_CASE("KindsOfTheSameNameAreToldApartByGroup") {

@@ -88,7 +88,7 @@ constexpr std::string_view kOneTimeKindSuffixes[] = {"Backup",  "Job", "Migratio
                                                      "Request", "Run", "Task",      "Workflow"};
 
 bool IsOneOf(std::string_view word, std::initializer_list<std::string_view> words) {
-  return std::ranges::contains(words, word);
+  return compat::Contains(words, word);
 }
 
 bool HasCondition(const json& object, std::initializer_list<std::string_view> types) {
@@ -132,8 +132,8 @@ bool IsHook(const json& object) {
 bool IsDefaultObject(const json& object) {
   const std::string kind = LowerCase(TextAt(object, "kind"));
   const std::string name = TextAt(object, "metadata.name");
-  return std::ranges::contains(kDefaultObjects,
-                               std::pair<std::string_view, std::string_view>(kind, name));
+  return compat::Contains(kDefaultObjects,
+                          std::pair<std::string_view, std::string_view>(kind, name));
 }
 
 bool IsManagedEndpoints(const json& endpoints) {
@@ -153,7 +153,7 @@ bool IsUnchangedEndpoints(const json& endpoints) {
 bool IsLocalApiService(const json& service) { return TextAt(service, "spec.service.name").empty(); }
 
 bool IsOwnedByPod(const json& object) {
-  return std::ranges::contains(OwnersOf(object), "Pod", &OwnerReference::kind);
+  return compat::Contains(OwnersOf(object), "Pod", &OwnerReference::kind);
 }
 
 // An ephemeral volume's claim is called POD-VOLUME. A StatefulSet's claim, TEMPLATE-POD, is also
@@ -263,9 +263,7 @@ const Omission* FindOmission(const ObjectKey& key) {
   return nullptr;
 }
 
-bool HoldsState(const ObjectKey& key) {
-  return std::ranges::contains(kStateResources, key.resource);
-}
+bool HoldsState(const ObjectKey& key) { return compat::Contains(kStateResources, key.resource); }
 
 bool WouldReplace(const json& object, const ObjectKey& state) {
   if (TextAt(object, "metadata.namespace") != state.space || IsReleaseRecordName(state.name))

@@ -70,7 +70,7 @@ bool MatchesKind(const kubernetes::ObjectKey& name, const std::string& typed) {
       std::string_view(kind).substr(std::min(word.size() + 1, kind.size()));
   return (word == name.kind || word == name.resource.substr(0, name.resource.find('.'))) &&
          (group.empty() || group == name.group ||
-          (name.group.empty() && std::ranges::contains(kBuiltInGroups, group)));
+          (name.group.empty() && compat::Contains(kBuiltInGroups, group)));
 }
 
 bool MatchesTime(const DeletedObject& object, const Selector& selector) {
@@ -96,7 +96,7 @@ std::set<std::uint64_t> ResolveIncidents(const DeletedObjects& deleted, const Se
   std::set<std::uint64_t> numbers;
   for (const DeletedObject& object : deleted.objects) {
     if (object.row.incident != 0 &&
-        std::ranges::contains(selector.incidents, deleted.values().IndexOf(object.began->entry))) {
+        compat::Contains(selector.incidents, deleted.values().IndexOf(object.began->entry))) {
       numbers.insert(object.row.incident);
     }
   }

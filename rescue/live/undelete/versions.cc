@@ -88,7 +88,7 @@ Result<std::unique_ptr<KeyVersions>> KeyVersions::Find(const DataSource& source,
 Status KeyVersions::AddValuesOf(const DivergedCopy& diverged, const WantsKey& wants) {
   return diverged.copy.ForEachValue(wants, [&](std::string_view key, ByteView value) {
     History& history = histories_[std::string(key)];
-    if (std::ranges::contains(history.values, kVersionOfCopy, &Stored::id)) return;
+    if (compat::Contains(history.values, kVersionOfCopy, &Stored::id)) return;
     history.values.insert(history.values.end() - (history.exists ? 1 : 0),
                           Stored{std::string(kVersionOfCopy), 0, ToBytes(value)});
   });

@@ -192,11 +192,12 @@ void GuardSecrets() {
 
 void StepBack(bool is_waiting) {
   // Linux 6.12 and later let shorter turns go first; 100 ms is the longest that it gives.
-  sched_attr turns{};
-  if (::sched_getattr(0, &turns, sizeof(turns), 0) == 0 && turns.sched_policy == SCHED_OTHER) {
+  compat::SchedAttr turns{};
+  if (::syscall(SYS_sched_getattr, 0, &turns, sizeof(turns), 0) == 0 &&
+      turns.sched_policy == SCHED_OTHER) {
     turns.sched_policy = SCHED_BATCH;
     turns.sched_runtime = std::chrono::nanoseconds(std::chrono::milliseconds(100)).count();
-    (void)::sched_setattr(0, &turns, 0);
+    (void)::syscall(SYS_sched_setattr, 0, &turns, 0);
   }
   if (is_waiting) return;
   (void)::setpriority(PRIO_PROCESS, 0, 19);

@@ -29,7 +29,7 @@ auto WithAttempts(Console& console, const Attempt& attempt) {
   constexpr std::string_view kMistakes[] = {"wrong-secret", "bad-secret"};
   for (int number = 1;; ++number) {
     auto result = attempt();
-    if (result || number == kAttempts || !std::ranges::contains(kMistakes, result.error().code)) {
+    if (result || number == kAttempts || !compat::Contains(kMistakes, result.error().code)) {
       return result;
     }
     console.Lines(report::ToText(result.error()));

@@ -52,7 +52,7 @@ std::optional<std::vector<std::string>> UnknownCommand(const CLI::App& app,
     names.push_back(command->get_name());
   }
   const std::string& name = arguments.front();
-  if (name.starts_with('-') || std::ranges::contains(names, name)) return std::nullopt;
+  if (name.starts_with('-') || compat::Contains(names, name)) return std::nullopt;
   const std::string closest = Closest(name, names);
   return std::vector{fmt::format("error: unknown command \"{}\"; {}", Printable(name, 40),
                                  closest.empty() ? "run `etcd-rescue help` to list the commands"
@@ -215,7 +215,7 @@ Status RefuseStandIns(const CLI::App& app) {
       const bool names_bucket = std::ranges::any_of(
           typed, [](const std::string& each) { return each.contains("://BUCKET"); });
       if (names_bucket) word = "BUCKET";
-      if (word.empty() || (!names_bucket && !std::ranges::contains(typed, word))) continue;
+      if (word.empty() || (!names_bucket && !compat::Contains(typed, word))) continue;
       return Fail(ErrorKind::kUsage, "stand-in",
                   fmt::format("{} {}: {} is a placeholder; replace it with your own value",
                               option->get_name(), word, word),
@@ -248,7 +248,7 @@ int Main(int argc, const char* const* argv, std::string_view commit) {
   GuardProcess();
   SetPathGuard(host::MayTouch);
   std::vector<std::string> typed = ReadWords(argc, argv);
-  const bool all = std::ranges::contains(typed, "--help-all");
+  const bool all = compat::Contains(typed, "--help-all");
   std::ranges::replace(typed, "--help-all", "--help");
   if (typed.empty()) {
     Console(STDERR_FILENO).Line(Overview());
@@ -268,7 +268,7 @@ int Main(int argc, const char* const* argv, std::string_view commit) {
     Console(STDERR_FILENO).Lines(*unknown);
     return static_cast<int>(ErrorKind::kUsage);
   }
-  const bool as_json = std::ranges::contains(typed, "--json");
+  const bool as_json = compat::Contains(typed, "--json");
   try {
     app.parse(std::vector<std::string>(typed.rbegin(), typed.rend()));
   } catch (const CLI::ParseError& error) {

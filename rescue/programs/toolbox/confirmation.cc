@@ -59,7 +59,7 @@ std::string ConfirmationLine::Take(std::string_view input) {
   }
   if (end == std::string_view::npos) return echo;
   is_finished_ = true;
-  is_confirmed_ = input[end] == '\n' && std::ranges::contains(answers_, text_.text());
+  is_confirmed_ = input[end] == '\n' && compat::Contains(answers_, text_.text());
   return echo + ShowPending();
 }
 

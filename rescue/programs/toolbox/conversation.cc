@@ -168,8 +168,7 @@ std::vector<report::AnswerLine> Show(const std::vector<WholeCommand>& commands, 
                                      bool asks_for_consent) {
   std::vector<report::AnswerLine> lines;
   const auto say_once = [&](const char* label, const Prose& text) {
-    if (!std::ranges::contains(lines, text, &report::AnswerLine::text))
-      lines.push_back({label, text});
+    if (!compat::Contains(lines, text, &report::AnswerLine::text)) lines.push_back({label, text});
   };
   for (const WholeCommand& command : commands) {
     for (const std::string& text : command.also) say_once("also", text);
@@ -445,7 +444,7 @@ std::vector<report::AnswerLine> Conversation::WhatNextOrCure(const Error& error)
     return next;
   std::vector<report::AnswerLine> lines = report::CauseLines(*outcome_.diagnosis);
   lines.front().label = "cause";
-  const bool has_command = std::ranges::contains(next, "next", &report::AnswerLine::label) ||
+  const bool has_command = compat::Contains(next, "next", &report::AnswerLine::label) ||
                            (!next.empty() && !is_about_cluster);
   std::ranges::move(next, std::back_inserter(lines));
   // These two cures would lead back to the command that has just failed.

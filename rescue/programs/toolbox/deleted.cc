@@ -199,7 +199,7 @@ struct DeletedCommand {
       text += " --data-dir " + ShellWord(directory);
     if (!backup.from.empty()) text += " --from " + ShellWord(backup.from);
     for (const CLI::Option* const option : parsed->get_options()) {
-      if (std::ranges::contains(kSelectionOptions, option->get_name())) continue;
+      if (compat::Contains(kSelectionOptions, option->get_name())) continue;
       for (const std::string& value : option->results()) {
         text += " " + option->get_name() +
                 (option->get_items_expected_max() == 0 ? "" : " " + ShellWord(value));

@@ -38,7 +38,7 @@ void DropReferrals(std::vector<DiagnosedCluster>& all) {
     causes::Cause& cause = diagnosis->causes.front();
     const auto is_answered = [&](const Step& step) {
       return step.action == Action::kDiagnose &&
-             std::ranges::contains(above, step.place, &StepPlace::On);
+             compat::Contains(above, step.place, &StepPlace::On);
     };
     if (std::erase_if(cause.steps, is_answered) > 0 && cause.steps.empty()) cause.note.clear();
     above.push_back(diagnosis->member);

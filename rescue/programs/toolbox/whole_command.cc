@@ -19,7 +19,7 @@ const CommandOption* FindOption(std::span<const CommandOption> options, std::str
 }
 
 bool HasOption(std::span<const CommandOption> options, const CommandOption& option) {
-  return std::ranges::contains(options, option);
+  return compat::Contains(options, option);
 }
 
 bool OverridesCheck(const Request& request) {
@@ -34,8 +34,7 @@ struct Attempt {
 
   etcd::PlanOptions& options() { return request.change.options; }
   void Add(CommandOption option) {
-    if (!std::ranges::contains(command.options, option))
-      command.options.push_back(std::move(option));
+    if (!compat::Contains(command.options, option)) command.options.push_back(std::move(option));
   }
   void Set(std::string_view option, bool& flag) {
     if (!std::exchange(flag, true)) Add({std::string(option)});
@@ -144,7 +143,7 @@ std::vector<Attempt> Resolve(Attempt attempt, const Outcome& outcome, const Erro
   } else if (error.kind == ErrorKind::kRefused && etcd::CheckAcceptable(code)) {
     if (!HasOption(error.retry, {"--accept", code})) return {};  // it offers no override
     attempt.Accept(code);
-  } else if (attempt.request.disk && std::ranges::contains(disk::AcceptableCodes(), code)) {
+  } else if (attempt.request.disk && compat::Contains(disk::AcceptableCodes(), code)) {
     AcceptHeader(code, attempt);
   } else if (code.starts_with("snapshot-hash-")) {
     attempt.Set("--accept-hash-mismatch", change.backup.content.accept_hash_mismatch);

@@ -49,7 +49,7 @@ TEST_CASE("OneCommandHasTheOptionsForAllRefusals") {
   CHECK_FALSE(refused.errors.contains("\nnext "));
   const auto command = LastCommandOf(refused);
   for (const char* word : {"other-directory", "unknown-version", "restore", "--name"}) {
-    CHECK(std::ranges::contains(command, word));
+    CHECK(compat::Contains(command, word));
   }
   CHECK(RunProgram(command).status == 0);
 }
@@ -79,7 +79,7 @@ TEST_CASE("OnlyARefusedApplyNamesALossAsTheNextStep") {
   }
   const auto refused = RunProgram(typed);
   INFO(refused.errors);
-  CHECK(std::ranges::contains(LastCommandOf(refused), "--accept-cut-tail"));
+  CHECK(compat::Contains(LastCommandOf(refused), "--accept-cut-tail"));
   CHECK(refused.errors.contains("\noverride ") == (verb == "plan"));
   CHECK(refused.errors.contains("\nnext ") == (verb == "apply"));
 }
@@ -99,7 +99,7 @@ TEST_CASE("APlanThatNeedsConsentReadsAsAPlan") {
   CHECK(said.find("acknowledged writes") == said.rfind("acknowledged writes"));
   std::vector<std::string> command = LastCommandOf(planned);
   CHECK(command.front() == "apply");
-  if (!std::ranges::contains(command, "--yes")) command.emplace_back("--yes");
+  if (!compat::Contains(command, "--yes")) command.emplace_back("--yes");
   CHECK(RunProgram(command).status == 0);
 }
 

@@ -104,7 +104,7 @@ std::vector<edit::Rename> FormerNames(const edit::EditList& edits) {
       continue;
     names.push_back({rename->to, rename->from});
   }
-  const bool guarded = std::ranges::contains(names, etcd::kGuardPath, &edit::Rename::from);
+  const bool guarded = compat::Contains(names, etcd::kGuardPath, &edit::Rename::from);
   return guarded ? names : std::vector<edit::Rename>();
 }
 

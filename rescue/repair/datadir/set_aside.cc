@@ -93,7 +93,7 @@ class SetAsideSearch {
   // `path` may be a member directory, or a data directory.
   void Add(const std::string& path, Origin origin, bool is_inside) {
     for (const std::string& member : {path, JoinPath(path, "member")}) {
-      if (!std::ranges::contains(DirectoriesIn(member), "snap")) continue;
+      if (!compat::Contains(DirectoriesIn(member), "snap")) continue;
       found_.push_back({.origin = origin, .path = member, .is_inside = is_inside});
       return;
     }
@@ -107,7 +107,7 @@ class SetAsideSearch {
     for (const std::string& name : DirectoriesIn(parent)) {
       if (name == own || (!name.contains(own) && !name.starts_with("member"))) continue;
       const std::string path = is_absolute && parent.empty() ? "/" + name : JoinPath(parent, name);
-      if (std::ranges::contains(target_.other_directories, path)) continue;
+      if (compat::Contains(target_.other_directories, path)) continue;
       Add(path, name.ends_with(".part") ? Origin::kPartialRestore : Origin::kByHand,
           /*is_inside=*/false);
     }

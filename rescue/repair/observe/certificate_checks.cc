@@ -57,7 +57,7 @@ std::vector<causes::CertificateProblem> ListCertificateProblems(
   }
   std::ranges::copy(live.in_files, std::back_inserter(problems));
   // The remaining problems would only be consequences of that one.
-  if (std::ranges::contains(problems, true, &Problem::is_for_peers)) return problems;
+  if (compat::Contains(problems, true, &Problem::is_for_peers)) return problems;
   std::ranges::copy(live.not_reloaded, std::back_inserter(problems));
   for (const auto& fault : node::CheckCertificateAddresses(view, target.node->layout, peer_urls)) {
     problems.push_back({Problem::Kind::kUntrusted, fault.is_for_peers, fault.problem, fault.cure});

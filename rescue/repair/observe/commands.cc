@@ -74,8 +74,7 @@ void AddStartAndStop(const datadir::Target& target, const node::NodeKind& kind,
     commands.start = {{.sentence = "wait for kubelet to restart this member's pod, or delete the "
                                    "pod to skip the back-off",
                        .action = Action::kWait}};
-    if (std::ranges::contains(observed.others, causes::Reach::kHasLeader,
-                              &causes::MemberState::reach)) {
+    if (compat::Contains(observed.others, causes::Reach::kHasLeader, &causes::MemberState::reach)) {
       commands.stop = causes::Say("keep etcd from running in this member's pod", Action::kStop);
     }
   }

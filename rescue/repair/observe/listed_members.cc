@@ -19,7 +19,7 @@ etcd::Identity StoredMembers(const datadir::Target& target, const etcd::Findings
   }
   const std::vector<Member> revived = FindRevivedMembers(findings);
   std::erase_if(identity->others, [&](const Member& member) {
-    return std::ranges::contains(revived, member.id, &Member::id);
+    return compat::Contains(revived, member.id, &Member::id);
   });
   return *std::move(identity);
 }
@@ -72,12 +72,12 @@ etcd::Identity ConfiguredMembers(const node::Manifest& etcd) {
     const std::string name = entry.substr(0, equals);
     std::string url = entry.substr(equals + 1);
     Member* member = &cluster.self;
-    if (name != etcd.name && !std::ranges::contains(cluster.self.peer_urls, url)) {
+    if (name != etcd.name && !compat::Contains(cluster.self.peer_urls, url)) {
       const auto known = std::ranges::find(cluster.others, name, &Member::name);
       member = known == cluster.others.end() ? &cluster.others.emplace_back() : &*known;
     }
     member->name = name;
-    if (!std::ranges::contains(member->peer_urls, url)) member->peer_urls.push_back(std::move(url));
+    if (!compat::Contains(member->peer_urls, url)) member->peer_urls.push_back(std::move(url));
   }
   return cluster;
 }

@@ -22,8 +22,8 @@ constexpr std::chrono::milliseconds kBeforeSecondOpinion{250};
 constexpr unsigned kEtcd35 = 3005;
 
 bool ShowsDamage(const etcd::Findings& findings) {
-  return std::ranges::contains(etcd::Diagnose(findings), etcd::Severity::kDamage,
-                               &etcd::Diagnosis::severity) ||
+  return compat::Contains(etcd::Diagnose(findings), etcd::Severity::kDamage,
+                          &etcd::Diagnosis::severity) ||
          !etcd::Replay(findings, etcd::RuleFor(findings), findings.CommitIndex());
 }
 

@@ -37,9 +37,8 @@ class CopyReader {
 
   std::vector<causes::OtherCopy> Run() && {
     for (const datadir::SetAside& copy : datadir::FindSetAside(target_)) AddSetAside(copy);
-    const bool has_leader =
-        serves_ ||
-        std::ranges::contains(seen_.others, causes::Reach::kHasLeader, &causes::MemberState::reach);
+    const bool has_leader = serves_ || compat::Contains(seen_.others, causes::Reach::kHasLeader,
+                                                        &causes::MemberState::reach);
     if (!has_leader) {
       for (const std::string& directory : FindStoppedNeighbors()) AddNeighbor(directory);
     }
@@ -106,7 +105,7 @@ class CopyReader {
     std::vector<std::string> stopped = target_.other_directories;
     const std::vector<std::string> configured = node::SearchForData(*MachineFiles()).in_use;
     std::erase_if(stopped, [&](const std::string& directory) {
-      return !std::ranges::contains(configured, directory);
+      return !compat::Contains(configured, directory);
     });
     if (!IsContainer(target_)) return stopped;
     return node::FindNeighborVolumes(*MachineFiles(), "/" + target_.node->layout.data_directory,

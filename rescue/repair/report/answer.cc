@@ -271,9 +271,8 @@ void AnswerInspect(const Outcome& outcome, const NextCommands& next, Lines& line
     lines.push_back({"undo", next.undo, true});
   }
   // Whether the members of a copy or a disk are lost is for the operator to say.
-  const bool is_for_plan =
-      !outcome.diagnosis ||
-      std::ranges::contains(outcome.diagnosis->first().if_yes, Action::kPlan, &Step::action);
+  const bool is_for_plan = !outcome.diagnosis || compat::Contains(outcome.diagnosis->first().if_yes,
+                                                                  Action::kPlan, &Step::action);
   if (!is_for_plan) {
     SayCure(outcome.diagnosis->first(), lines);
   } else if (!next.plan.empty()) {

@@ -25,7 +25,7 @@ void SayCoverage(const causes::Diagnosis& diagnosis, std::vector<AnswerLine>& li
 // These say that nothing was found, which means little without the scope of the search.
 bool NeedsCoverage(const causes::Diagnosis& diagnosis) {
   constexpr std::string_view kCodes[] = {"healthy", "stopped", "unknown", "undetermined"};
-  return std::ranges::contains(kCodes, diagnosis.first().code);
+  return compat::Contains(kCodes, diagnosis.first().code);
 }
 
 }  // namespace
@@ -73,9 +73,9 @@ std::vector<std::string> ToText(const causes::Diagnosis& diagnosis, const std::s
   for (AnswerLine& line : lines) line.to_type = true;
   for (const std::string_view label : {"checked", "cluster"}) {
     while (lines.size() > kMaxDiagnosisLines) {
-      const auto last = std::ranges::find_last(lines, label, &AnswerLine::label);
-      if (last.empty()) break;
-      lines.erase(last.begin());
+      const auto last = std::ranges::find(lines.rbegin(), lines.rend(), label, &AnswerLine::label);
+      if (last == lines.rend()) break;
+      lines.erase(std::prev(last.base()));
     }
   }
   // Further causes are never dropped, so they do not count.

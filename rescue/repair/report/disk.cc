@@ -4,7 +4,7 @@
 #include "rescue/unlock/disk/luks2.h"
 
 namespace rescue::disk {
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_ONLY_SERIALIZE(HeaderFinding, code, text)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(HeaderFinding, code, text)
 }  // namespace rescue::disk
 
 namespace rescue::report {

@@ -266,8 +266,7 @@ TextLines Brief(const etcd::Comparison& comparison, bool lists_keys) {
   for (const etcd::Choice& choice : choices) texts.push_back(choice.text);
   List(lines, "choice", texts);
   for (const std::size_t kept : lists_keys ? comparison.ranking : std::vector<std::size_t>()) {
-    const bool is_choice =
-        choices.empty() || std::ranges::contains(choices, kept, &etcd::Choice::kept);
+    const bool is_choice = choices.empty() || compat::Contains(choices, kept, &etcd::Choice::kept);
     const TextLines keys = is_choice ? etcd::ListLostKeys(comparison, kept) : TextLines();
     if (keys.empty()) continue;
     Row(lines, "keeping", "{}", comparison.survivors[kept].label);

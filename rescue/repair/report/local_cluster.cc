@@ -33,7 +33,7 @@ bool IsFinalCheck(const Steps& steps) {
 // Among the steps on members, a sentence without a place says to copy a file between two of them.
 void DropTransfers(Steps& item) {
   const auto is_local = [](const Step& step) { return step.place == StepPlace(); };
-  if (!std::ranges::contains(item, Action::kApply, &Step::action) ||
+  if (!compat::Contains(item, Action::kApply, &Step::action) ||
       !std::ranges::all_of(item, is_local)) {
     return;
   }
@@ -178,8 +178,7 @@ causes::Diagnosis MergeDiagnoses(const MemberOutcomes& members) {
     const bool misses_member =
         cause.Does(Action::kDiagnose) || (cause.code == "peers-unresolved" && !merged.serves);
     const bool only_refers = diagnosis.serves && misses_member;
-    const bool is_known =
-        std::ranges::contains(merged.causes, cause.summary, &causes::Cause::summary);
+    const bool is_known = compat::Contains(merged.causes, cause.summary, &causes::Cause::summary);
     if (!diagnosis.is_healthy() && !only_refers && !is_known) merged.causes.push_back(cause);
   }
   std::ranges::move(FindFurtherCauses(members, merged.causes), std::back_inserter(merged.causes));
@@ -190,7 +189,7 @@ std::vector<AnswerLine> Answer(const MemberOutcomes& members, const LocalPlan& l
   std::vector<AnswerLine> lines;
   for (const Outcome* const member : members) {
     const causes::Cause& cause = member->diagnosis->first();
-    if (std::ranges::contains(lines, Prose(cause.summary), &AnswerLine::text)) continue;
+    if (compat::Contains(lines, Prose(cause.summary), &AnswerLine::text)) continue;
     const bool is_first = lines.empty();
     lines.push_back({is_first ? "" : "also", cause.summary});
     if (is_first && !cause.evidence.empty()) lines.push_back({"evidence", cause.evidence});

@@ -132,8 +132,7 @@ bool IsFull(const Outcome& outcome) {
   const etcd::Findings* const found = outcome.result();
   return outcome.plan->refuses_writes ||
          (found != nullptr && found->backend &&
-          std::ranges::contains(found->backend->alarms, etcd::AlarmType::kNoSpace,
-                                &etcd::Alarm::type));
+          compat::Contains(found->backend->alarms, etcd::AlarmType::kNoSpace, &etcd::Alarm::type));
 }
 
 bool HadOnlyOneMember(const Outcome& outcome) {
@@ -158,7 +157,7 @@ std::string OtherOrigin(const node::NodeKind* origin, const node::NodeKind& here
 std::vector<Steps> UpToUnsafeBoot(const Outcome& outcome, std::vector<Steps> items) {
   if (!outcome.disk || outcome.disk->boot.answer != BootSafety::Answer::kNo) return items;
   auto start = std::ranges::find_if(items, [](const Steps& item) {
-    return std::ranges::contains(item, Action::kStart, &Step::action);
+    return compat::Contains(item, Action::kStart, &Step::action);
   });
   // The step before that of a node that is unlocked from outside refers to it.
   if (start == items.end() || !outcome.kind->procedures.unlock.empty()) start = items.begin();

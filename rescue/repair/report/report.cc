@@ -76,8 +76,8 @@ std::string BackendText(const etcd::Findings& findings) {
   text += fmt::format(", applied up to Raft index {}", backend.consistent_index);
   if (const auto& check = findings.CheckAsFound()) {
     // Well-formed pages can still be stale, or hold corrupt records.
-    const bool has_damage = std::ranges::contains(etcd::Diagnose(findings), etcd::Severity::kDamage,
-                                                  &etcd::Diagnosis::severity);
+    const bool has_damage = compat::Contains(etcd::Diagnose(findings), etcd::Severity::kDamage,
+                                             &etcd::Diagnosis::severity);
     if (!check->clean()) {
       text += fmt::format("; CORRUPT: {} problems in {} pages", check->problem_count, check->pages);
     } else if (!findings.recovery.cause.empty()) {

@@ -50,7 +50,7 @@ Request RequestForOtherDisk(const Request& own, const disk::FoundDisk& other) {
 
 bool IsOnSameDrive(const disk::FoundDisk& own, const disk::FoundDisk& other) {
   const auto beside = disk::FindBeside(own);
-  return beside && std::ranges::contains(*beside, other.path, &disk::FoundDisk::path);
+  return beside && compat::Contains(*beside, other.path, &disk::FoundDisk::path);
 }
 
 // Constellation's nodes never share a cluster with other nodes, and a drive belongs to one node.
@@ -147,7 +147,7 @@ Status RefuseLosses(const std::vector<GivenUp>& losses) {
 
 void StateLosses(const std::vector<GivenUp>& losses, etcd::Plan& plan) {
   for (const GivenUp& given_up : losses) {
-    if (std::ranges::contains(plan.lost, Prose(given_up.lines.front()))) continue;
+    if (compat::Contains(plan.lost, Prose(given_up.lines.front()))) continue;
     plan.lost.insert(plan.lost.begin(), given_up.lines.begin(), given_up.lines.end());
     etcd::Loss& loss = plan.loss;
     const auto most = CountMostWrites(given_up.comparison);

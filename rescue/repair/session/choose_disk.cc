@@ -116,12 +116,12 @@ Result<FoundDisk> Choose(std::vector<FoundDisk> disks, const Status& looked, boo
     const bool is_used = std::ranges::any_of(disks, [&](const FoundDisk& other) {
       return other.path != disk.path && disk::LiesOn(other, disk.path);
     });
-    if (disk.in_use || is_used || std::ranges::contains(kNeverNodes, disk.content)) continue;
+    if (disk.in_use || is_used || compat::Contains(kNeverNodes, disk.content)) continue;
     const Status openable = disk::CheckOpenable(disk.path, disk.inside);
     if (openable || openable.error().code == "not-luks") continue;
     const bool is_nodes = disk.content.starts_with("LVM2_") || disk.content == "raid_half";
     if (named || is_nodes) return Fail(openable.error());
-    if (!std::ranges::contains(closed, openable.error().code, &Error::code))
+    if (!compat::Contains(closed, openable.error().code, &Error::code))
       closed.push_back(openable.error());
   }
   // What uses the disk that was named may be the only obstacle.

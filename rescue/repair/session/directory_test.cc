@@ -268,10 +268,11 @@ TEST_CASE("AFifoInThePlaceOfAFileHangsNobody") {
   fs::remove(backend);
   REQUIRE(::mkfifo(backend.c_str(), 0600) == 0);
   for (const Command command : {kInspect, kApply, kUndo}) {
-    CHECK_FALSE(RunOn(unpacked, command).and_then([](const Outcome& outcome) -> Result<Outcome> {
-      if (!outcome.findings || outcome.findings->backend) return outcome;
-      return Fail(outcome.findings->backend_error.value());
-    }));
+    CHECK_FALSE(
+        compat::AndThen(RunOn(unpacked, command), [](const Outcome& outcome) -> Result<Outcome> {
+          if (!outcome.findings || outcome.findings->backend) return outcome;
+          return Fail(outcome.findings->backend_error.value());
+        }));
   }
 }
 

@@ -39,7 +39,7 @@ Result<std::vector<disk::FoundDisk>> FindInTime(const DiskRequest& request,
     auto found = ChooseDisks(selectors, preference);
     constexpr std::string_view kAbsent[] = {"no-state-disk", "no-such-disk", "lvm-incomplete",
                                             "raid-half"};
-    const bool absent = !found && std::ranges::contains(kAbsent, found.error().code);
+    const bool absent = !found && compat::Contains(kAbsent, found.error().code);
     if (!absent) return found;
     if (!arrivals.WaitUntil(deadline)) {
       found.error().message +=
@@ -294,7 +294,7 @@ Status Disk::FindInside(Status closed) {
     }
   }
   constexpr std::string_view kMayBeClosed[] = {"lvm-incomplete", "no-state-disk"};
-  if (!inside && !closed && std::ranges::contains(kMayBeClosed, inside.error().code)) {
+  if (!inside && !closed && compat::Contains(kMayBeClosed, inside.error().code)) {
     std::vector<std::string> shut;
     for (const Encrypted& one : encrypted_) {
       if (!one.unlocked) shut.push_back(one.disk.path);

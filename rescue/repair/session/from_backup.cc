@@ -316,7 +316,7 @@ std::vector<raftlog::Member> OthersIn(const etcd::Findings& restored, const etcd
   auto others = restored.backend ? restored.backend->members : std::vector<raftlog::Member>();
   const std::size_t self = std::erase_if(
       others, [&](const auto& member) { return procedures::IsSame(member, plan.survivor); });
-  const bool known = self == 1 && !std::ranges::contains(others, "", &raftlog::Member::name);
+  const bool known = self == 1 && !compat::Contains(others, "", &raftlog::Member::name);
   return known ? others : std::vector<raftlog::Member>();
 }
 
@@ -332,7 +332,7 @@ void FromElsewhere::TakeRestored(const datadir::Target& target, const etcd::Find
     result.plan->warnings.push_back(other);
   }
   const Prose strangers = StrangersWarning(result, target.node);
-  if (strangers.empty() || std::ranges::contains(result.plan->warnings, strangers)) return;
+  if (strangers.empty() || compat::Contains(result.plan->warnings, strangers)) return;
   result.plan->warnings.push_back(strangers);
   result.lasting_warnings.push_back(strangers);
 }

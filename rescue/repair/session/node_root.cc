@@ -42,7 +42,7 @@ std::optional<node::Layout> LookBeside(const FoundDisk& data, const node::Layout
            disk.inside.kind != disk::ContentKind::kFileSystem;
   });
   const auto is_beside = [&](const FoundDisk& disk) {
-    return std::ranges::contains(*beside, disk.path, &FoundDisk::path);
+    return compat::Contains(*beside, disk.path, &FoundDisk::path);
   };
   std::ranges::stable_partition(*disks, is_beside);
   for (const FoundDisk& disk : *disks) {

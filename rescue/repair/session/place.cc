@@ -18,7 +18,7 @@ std::uint64_t ReadClusterId(const FileView& files, const std::string& data_direc
 void DropOwnCluster(const datadir::Target& target, const etcd::Plan* plan, report::Site& site) {
   std::vector<std::string>& others = site.other_directories;
   std::erase_if(others, [&](const std::string& other) {
-    return std::ranges::contains(site.local_cluster, other, &node::LocalMember::directory);
+    return compat::Contains(site.local_cluster, other, &node::LocalMember::directory);
   });
   // Without a configuration that lists the members, only the data shows the cluster.
   if (others.empty() || !site.local_cluster.front().listed_urls.empty()) return;

@@ -27,9 +27,9 @@ Result<secret::Secret> ReadSecret(const SecretFrom& from, std::optional<PinTries
                                   secret::SecretSources sources) {
   if (from.tpm) return FromTpm(from, tries, std::move(sources));
   if (from.disk || !from.file.empty()) {
-    return (from.disk ? ReadSecretOn(*from.disk, from.file) : secret::ReadSecretFile(from.file))
-        .and_then(secret::DecryptIfEncrypted)
-        .and_then(secret::ParseAnySecret);
+    auto text = from.disk ? ReadSecretOn(*from.disk, from.file) : secret::ReadSecretFile(from.file);
+    return compat::AndThen(compat::AndThen(std::move(text), secret::DecryptIfEncrypted),
+                           secret::ParseAnySecret);
   }
   if (from.typed.empty()) return NoSecretKept();
   return secret::ParseAnySecret(SecretBytes::CopyOf(from.typed.Reveal()));

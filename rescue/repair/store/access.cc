@@ -13,7 +13,7 @@ constexpr std::string_view kSchemes[] = {"s3", "abs", "gs", "swift", "oss"};
 // "" for what is no store.
 std::string_view SchemeOf(std::string_view from) {
   const std::string_view scheme = from.substr(0, from.find("://"));
-  return scheme != from && std::ranges::contains(kSchemes, scheme) ? scheme : "";
+  return scheme != from && compat::Contains(kSchemes, scheme) ? scheme : "";
 }
 
 // What copies the store's backups into the folder `backups`, for the program that is one file, which

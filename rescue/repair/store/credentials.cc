@@ -410,7 +410,7 @@ class SecretReader {
     }
     for (const auto& [name, value] : chosen) {
       const std::string variable = UpperCase(name);
-      const bool is_known = std::ranges::contains(kNames, variable, &OtherName::name);
+      const bool is_known = compat::Contains(kNames, variable, &OtherName::name);
       Set(is_known ? variable : "AWS_" + variable, value);
     }
   }

@@ -147,7 +147,7 @@ void LookForOthers(int fd, Content& content) {
     if (content.why.empty()) content.why = std::string(container->meaning);
   } else if (content.kind == ContentKind::kPartitioned) {
     content.why = fmt::format("the disk has a partition table ({})", content.word);
-  } else if (std::ranges::contains(kFileSystems, content.word)) {
+  } else if (compat::Contains(kFileSystems, content.word)) {
     content.kind = ContentKind::kFileSystem;
     if (content.why.empty()) content.why = content.word + " without encryption";
   } else if (!content.word.empty()) {

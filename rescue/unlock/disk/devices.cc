@@ -166,14 +166,14 @@ std::vector<const Device*> Devices::Under(const Device& device) const {
   for (std::size_t i = 0; i < found.size(); ++i) {
     for (const std::string& name : found[i]->below) {
       const Device* const below = Named(name);
-      if (below != nullptr && !std::ranges::contains(found, below)) found.push_back(below);
+      if (below != nullptr && !compat::Contains(found, below)) found.push_back(below);
     }
   }
   return found;
 }
 
 bool Devices::LiesOn(const Device& device, const Device& other) const {
-  return std::ranges::contains(Under(device), &other);
+  return compat::Contains(Under(device), &other);
 }
 
 bool IsDisk(const Device& device) {

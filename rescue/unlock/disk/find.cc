@@ -64,7 +64,7 @@ Result<FoundDisk> ExamineNamed(const std::string& path, const SystemPaths& syste
                            devices, system));
   const Device* const whole =
       device == nullptr || device->below.size() != 1 ? nullptr : devices.Named(device->below[0]);
-  if (whole == nullptr || !std::ranges::contains(whole->partitions, device->name)) return disk;
+  if (whole == nullptr || !compat::Contains(whole->partitions, device->name)) return disk;
   const auto examined = ExaminePath(whole->path, system);
   if (!examined || !IsRaidMember(*examined)) return disk;
   Refuse(disk, examined->content,
@@ -259,8 +259,7 @@ Result<std::vector<FoundDisk>> FindVolumesOn(const std::vector<FoundDisk>& disks
   if (is_open || std::ranges::any_of(found, reaches_over)) {
     found = own;
     for (FoundDisk& other : ExamineAll(devices, system)) {
-      if (!std::ranges::contains(own, other.path, &FoundDisk::path))
-        found.push_back(std::move(other));
+      if (!compat::Contains(own, other.path, &FoundDisk::path)) found.push_back(std::move(other));
     }
     AddVolumes(found, only, use_active);
     std::erase_if(found, [&](const FoundDisk& one) {
@@ -331,7 +330,7 @@ bool IsCalled(const FoundDisk& disk, const std::string& selector) {
   if (const auto label = after("LABEL="); !label.empty()) return disk.inside.label == label;
   if (const auto name = after("PARTLABEL="); !name.empty()) return disk.partition == name;
   if (const auto serial = after("SERIAL="); !serial.empty()) {
-    return std::ranges::contains(disk.names, serial);
+    return compat::Contains(disk.names, serial);
   }
   // "ubuntu-vg/ubuntu-lv", also as the node's own device has it.
   if (selector.contains('/')) {

@@ -113,7 +113,7 @@ TEST_CASE("AVolumeThatIsActiveIsItsDevice") {
     return *disks;
   };
   // On a copy of the disk.
-  CHECK_FALSE(std::ranges::contains(found(), device.string(), &FoundDisk::path));
+  CHECK_FALSE(compat::Contains(found(), device.string(), &FoundDisk::path));
   // A thin volume lies on its pool.
   fs::create_directories(fs::path(machine.system.class_block) / "dm-0/slaves/dm-1");
   fs::create_directories(fs::path(machine.system.class_block) / "dm-1/slaves/vdb");

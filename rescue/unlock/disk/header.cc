@@ -39,8 +39,8 @@ std::string LookFor(ByteView area, std::uint64_t offset, const Magic& magic, Fou
   found.has_magic = binary.magic == magic;
   if (!found.has_magic) return "the LUKS2 signature is missing";
   if (binary.version != 2) return fmt::format("its version is {}, not 2", binary.version.Get());
-  if (!std::ranges::contains(kMetadataSizes, binary.metadata_size.Get()) ||
-      binary.offset != offset || (offset != 0 && binary.metadata_size != offset)) {
+  if (!compat::Contains(kMetadataSizes, binary.metadata_size.Get()) || binary.offset != offset ||
+      (offset != 0 && binary.metadata_size != offset)) {
     return "the header copy has an invalid size or offset";
   }
   const auto whole = Slice(area, offset, binary.metadata_size);

@@ -118,14 +118,14 @@ class Checker {
 
   Status WantText(Reason code, std::string_view object, std::string_view field,
                   std::string_view actual, const Texts& allowed) {
-    if (std::ranges::contains(allowed, actual)) return {};
+    if (compat::Contains(allowed, actual)) return {};
     return Refuse(code, fmt::format("{} has {} \"{}\", expected \"{}\"", object, field,
                                     Printable(actual, 60), fmt::join(allowed, "\" or \"")));
   }
 
   Status WantNumber(Reason code, std::string_view object, std::string_view field,
                     std::uint64_t actual, const Sizes& allowed) {
-    if (std::ranges::contains(allowed, actual)) return {};
+    if (compat::Contains(allowed, actual)) return {};
     return Refuse(code, fmt::format("{} has {} {}, expected {}", object, field, actual,
                                     fmt::join(allowed, " or ")));
   }
@@ -159,7 +159,7 @@ class Checker {
                       Printable(header_.requirements.front(), 60)));
     }
     for (const std::string& flag : header_.config_flags) {
-      if (std::ranges::contains(rules_.flags, flag)) continue;
+      if (compat::Contains(rules_.flags, flag)) continue;
       return Refusal("foreign-flag",
                      fmt::format("it sets the activation flag \"{}\"", Printable(flag, 60)));
     }
@@ -351,7 +351,7 @@ class Checker {
                                  header_.digests.size()));
     }
     for (const KeySlot& slot : header_.key_slots) {
-      if (!strict || std::ranges::contains(digest->key_slots, slot.number)) continue;
+      if (!strict || compat::Contains(digest->key_slots, slot.number)) continue;
       return Refusal("foreign-keyslot", fmt::format("key slot {} is not bound to the volume key's "
                                                     "digest",
                                                     slot.number));
@@ -379,7 +379,7 @@ std::string_view Name(Profile profile) {
 const Digest* SegmentDigest(const Header& header) {
   const Digest* found = nullptr;
   for (const Digest& digest : header.digests) {
-    if (!std::ranges::contains(digest.segments, 0)) continue;
+    if (!compat::Contains(digest.segments, 0)) continue;
     if (found != nullptr) return nullptr;
     found = &digest;
   }
@@ -390,7 +390,7 @@ std::vector<const KeySlot*> UsableKeySlots(const Header& header) {
   std::vector<const KeySlot*> slots;
   const Digest* digest = SegmentDigest(header);
   for (const KeySlot& slot : header.key_slots) {
-    if (digest != nullptr && std::ranges::contains(digest->key_slots, slot.number))
+    if (digest != nullptr && compat::Contains(digest->key_slots, slot.number))
       slots.push_back(&slot);
   }
   std::ranges::stable_sort(slots, std::greater(), &KeySlot::priority);

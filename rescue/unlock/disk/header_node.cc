@@ -73,7 +73,7 @@ void AddRefusedValues(const Header& header, std::vector<std::string>& objections
 }  // namespace
 
 bool HasStateToken(const Header& header) {
-  return std::ranges::contains(header.tokens, kStateTokenType, &Token::type);
+  return compat::Contains(header.tokens, kStateTokenType, &Token::type);
 }
 
 bool IsInitialized(const Header& header) { return TokenObjection(header).empty(); }

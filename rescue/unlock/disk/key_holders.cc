@@ -44,9 +44,8 @@ struct Holding {
 Holding HolderOf(const Header& header, const KeySlot& slot) {
   for (const Token& token : header.tokens) {
     const auto* const holder = std::ranges::find(kHolders, token.type, &KeyHolder::token);
-    const bool is_its = token.key_slots.empty()
-                            ? token.number == slot.number
-                            : std::ranges::contains(token.key_slots, slot.number);
+    const bool is_its = token.key_slots.empty() ? token.number == slot.number
+                                                : compat::Contains(token.key_slots, slot.number);
     if (holder != std::end(kHolders) && is_its) return {holder, &token};
   }
   return {};
@@ -120,7 +119,7 @@ std::string WhatOpens(const FoundDisk& disk) {
 }
 
 bool HasTpmToken(const Header& header) {
-  return std::ranges::contains(header.tokens, kTpm2Token, &Token::type);
+  return compat::Contains(header.tokens, kTpm2Token, &Token::type);
 }
 
 bool OpensOnlyWithTpm(const Header& header) {

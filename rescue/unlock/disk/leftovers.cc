@@ -53,7 +53,7 @@ void CloseLeftovers() {
     for (const Device& device : devices.all()) {
       const std::string name = LastName(device.path);
       const bool is_used = std::ranges::any_of(devices.all(), [&](const Device& other) {
-        return std::ranges::contains(other.below, device.name);
+        return compat::Contains(other.below, device.name);
       });
       if (!is_used && IsLeft(name) && RemoveMapping(name)) removed = true;
     }

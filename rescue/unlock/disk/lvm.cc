@@ -134,7 +134,7 @@ std::uint64_t NumberOf(const json& section, const char* key, std::uint64_t limit
 
 bool Lists(const json& section, const char* key, std::string_view word) {
   const auto found = section.find(key);
-  return found != section.end() && found->is_array() && std::ranges::contains(*found, json(word));
+  return found != section.end() && found->is_array() && compat::Contains(*found, json(word));
 }
 
 // The sections below this name, by theirs.
@@ -186,7 +186,7 @@ class GroupReader {
     if (disk.id.empty() || disk.start > kMaxCount || disk.extents > kMaxCount) {
       return Damaged(fmt::format("{} has no UUID or an invalid extent range", Printable(name, 40)));
     }
-    if (std::ranges::contains(group_.disks, disk.id, &LvmDisk::id)) {
+    if (compat::Contains(group_.disks, disk.id, &LvmDisk::id)) {
       return Damaged("two physical volumes have the same UUID");
     }
     numbers_.emplace(name, group_.disks.size());

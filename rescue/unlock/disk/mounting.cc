@@ -13,6 +13,7 @@
 #include "rescue/common/base/mount_table.h"
 #include "rescue/common/base/unique_fd.h"
 #include "rescue/unlock/disk/refusals.h"
+#include "rescue/unlock/disk/superblock.h"
 
 namespace rescue::disk {
 namespace {
@@ -44,8 +45,7 @@ Result<std::string> Recognise(int fd, bool allow_all, std::uint64_t size) {
   errno = 0;
   if (!probe || blkid_probe_set_device(probe.get(), fd, 0, 0) != 0 ||
       blkid_probe_enable_superblocks(probe.get(), 1) != 0 ||
-      blkid_probe_set_superblocks_flags(probe.get(), BLKID_SUBLKS_TYPE | BLKID_SUBLKS_FSINFO) !=
-          0 ||
+      blkid_probe_set_superblocks_flags(probe.get(), BLKID_SUBLKS_TYPE) != 0 ||
       blkid_probe_filter_superblocks_type(probe.get(), BLKID_FLTR_ONLYIN, names) != 0) {
     return FailErrno("read", "the volume's superblock", errno == 0 ? EIO : errno);
   }
@@ -66,8 +66,8 @@ Result<std::string> Recognise(int fd, bool allow_all, std::uint64_t size) {
         "btrfs-parts",
         fmt::format("the btrfs file system spans {} disks, which is not supported", disks.Get()));
   }
-  const std::uint64_t block = std::strtoull(value("FSBLOCKSIZE").c_str(), nullptr, 10);
-  const std::uint64_t blocks = std::strtoull(value("FSLASTBLOCK").c_str(), nullptr, 10);
+  ASSIGN_OR_RETURN(const ClaimedSize claimed, ReadClaimedSize(fd, value("TYPE")));
+  const auto [block, blocks] = claimed;
   if (block != 0 && blocks != 0 && blocks <= size / block) return value("TYPE");
   return RefuseDisk(
       "file-system-bounds",
@@ -174,7 +174,7 @@ Status Unmount(const std::string& mount_point) {
 Result<bool> IsMounted(const std::string& mount_point) {
   ASSIGN_OR_RETURN(const auto mounts,
                    ReadMountTable("/proc/self/mountinfo", MountTableFormat::kMountInfo));
-  return std::ranges::contains(mounts, mount_point, &MountEntry::target);
+  return compat::Contains(mounts, mount_point, &MountEntry::target);
 }
 
 }  // namespace rescue::disk

@@ -204,7 +204,7 @@ Bytes ReadSome(int fd, std::uint64_t offset, std::uint64_t size) {
 Result<std::vector<Partition>> ReadPartitions(const ReadAt& read, std::uint64_t disk_size) {
   std::vector<Partition> partitions;
   ASSIGN_OR_RETURN(const auto mbr, ReadMbr(read, 0));
-  const bool is_gpt = !mbr || std::ranges::contains(*mbr, kGptInside, &MbrEntry::type);
+  const bool is_gpt = !mbr || compat::Contains(*mbr, kGptInside, &MbrEntry::type);
   if (is_gpt) {
     std::optional<std::vector<Partition>> found;
     // The first copy is in the second sector, the other in the last; sectors may have 4096 bytes.

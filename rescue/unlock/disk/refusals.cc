@@ -36,7 +36,7 @@ std::vector<std::string_view> AcceptableCodes() {
 }
 
 Status CheckAcceptable(std::string_view code) {
-  if (std::ranges::contains(AcceptableCodes(), code)) return {};
+  if (compat::Contains(AcceptableCodes(), code)) return {};
   std::string list;
   for (const Refusal& row : kRefusals) {
     if (row.acceptable.empty()) continue;

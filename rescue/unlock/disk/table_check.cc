@@ -30,7 +30,7 @@ std::string MeaningOf(const Mapping& mapping, std::ptrdiff_t fixed) {
       *(words.begin() + fixed) == std::to_string(std::ssize(words) - fixed - 1)) {
     words.erase(words.begin() + fixed);
     std::erase_if(words, [](const std::string& word) {
-      return std::ranges::contains(kHarmless, word.substr(0, word.find(':')));
+      return compat::Contains(kHarmless, word.substr(0, word.find(':')));
     });
     std::sort(words.begin() + fixed, words.end());
   }

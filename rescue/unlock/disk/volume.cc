@@ -234,7 +234,7 @@ Result<std::vector<FoundDisk>> FindVolumesInside(const std::vector<FoundDisk>& d
     std::vector<FoundDisk> inside = found;
     AddVolumes(found);
     // A group may reach over to disks that are not encrypted.
-    if (std::ranges::contains(found, "LVM2_incomplete", &FoundDisk::content)) {
+    if (compat::Contains(found, "LVM2_incomplete", &FoundDisk::content)) {
       ASSIGN_OR_RETURN(found, FindDisks());
       std::erase_if(found, [](const FoundDisk& one) { return one.content != "LVM2_member"; });
       std::ranges::move(inside, std::back_inserter(found));

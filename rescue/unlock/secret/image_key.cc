@@ -180,11 +180,12 @@ Result<TpmName> NameOf(const ImageKey& key) {
 }
 
 Result<ImageKey> ReadImageKey(const std::string& path) {
-  return ReadOwn(path, "tpm2-pcr-public-key.pem", "public key").and_then(ParseImageKey);
+  return compat::AndThen(ReadOwn(path, "tpm2-pcr-public-key.pem", "public key"), ParseImageKey);
 }
 
 Result<std::vector<PcrSignature>> ReadPcrSignatures(const std::string& path) {
-  return ReadOwn(path, "tpm2-pcr-signature.json", "PCR signatures").and_then(ParsePcrSignatures);
+  return compat::AndThen(ReadOwn(path, "tpm2-pcr-signature.json", "PCR signatures"),
+                         ParsePcrSignatures);
 }
 
 PolicyDigest Sha256Of(std::initializer_list<ByteView> parts) {

@@ -124,7 +124,7 @@ std::vector<ByteView> KeyFileReadings(const Secret& secret) {
 }  // namespace
 
 bool IsTalosVolume(std::string_view partition) {
-  return std::ranges::contains(kTalosVolumes, partition);
+  return compat::Contains(kTalosVolumes, partition);
 }
 
 TalosState ReadTalosState(const SecretBytes& config, const SecretBytes& salt) {

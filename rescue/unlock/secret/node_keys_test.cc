@@ -38,7 +38,7 @@ TEST_CASE("AMachinesUuidOpensAVolumeOfTalosHoweverItIsWritten") {
   // Elsewhere it is a passphrase first of all.
   const auto keys = KeysOfText(kMachine);
   CHECK(keys[0] == kMachine);
-  CHECK(std::ranges::contains(keys, std::string(kMachine) + "ETCD"));
+  CHECK(compat::Contains(keys, std::string(kMachine) + "ETCD"));
 }
 
 TEST_CASE("WhatWasGivenIsAlsoTriedWholeAsAKeyFile") {
@@ -48,7 +48,7 @@ TEST_CASE("WhatWasGivenIsAlsoTriedWholeAsAKeyFile") {
     CHECK(std::ranges::count(KeysOfText(file), file) == 1);
   }
   CHECK(KeysOfText("horse\n") == std::vector<std::string>{"horse", "horse\n"});
-  CHECK(std::ranges::contains(KeysOfText("one\ntwo\n"), "two"));
+  CHECK(compat::Contains(KeysOfText("one\ntwo\n"), "two"));
 }
 
 TEST_CASE("APassphraseIsTriedAsItWasTypedWhateverItLooksLike") {
@@ -69,7 +69,7 @@ TEST_CASE("AKeyFileMayHaveLostItsLineBreakOrWonOne") {
 
 TEST_CASE("AFileMayHaveAPassphraseForEachDisk") {
   const auto keys = Texts(KeysFor(Passphrase{Of("one\r\n\nthe other\n")}, kDisk, "").value());
-  CHECK(std::ranges::contains(keys, "one"));
+  CHECK(compat::Contains(keys, "one"));
   CHECK(keys.back() == "the other");
   // Random bytes have line breaks, too.
   CHECK(KeysFor(Passphrase{Of("a\x01\nb\nc")}, kDisk, "")->size() == 2);

@@ -37,8 +37,9 @@ Result<SecretBytes> AskAndDecrypt(const SecretSources& sources, std::string_view
   const std::string prompt = OfferEncryption(form) + std::string(question);
   std::string complaint;
   while (true) {
-    auto answer = AskOnTerminals(sources.terminals, complaint + prompt, form, sources.when_empty)
-                      .and_then(DecryptIfEncrypted);
+    auto answer = compat::AndThen(
+        AskOnTerminals(sources.terminals, complaint + prompt, form, sources.when_empty),
+        DecryptIfEncrypted);
     if (answer || !IsAgeError(answer.error())) return answer;
     complaint = fmt::format("\r\nerror: {}\r\n  what next: {}\r\n", answer.error().message,
                             answer.error().hint);
@@ -116,22 +117,23 @@ SecretSources DefaultSources() {
 }
 
 Result<SecretBytes> AskForLine(const SecretSources& sources, std::string_view question) {
-  ASSIGN_OR_RETURN(SecretBytes line,
-                   AskAndDecrypt(sources, question, AnswerForm::kSecretLine).transform(FirstLine));
+  ASSIGN_OR_RETURN(
+      SecretBytes line,
+      compat::Transform(AskAndDecrypt(sources, question, AnswerForm::kSecretLine), FirstLine));
   if (line.empty()) return NoSecret("the terminal", "its first line is empty");
   return line;
 }
 
 Result<SecretBytes> ReadPin(const SecretSources& sources, const std::string& question) {
   if (sources.pin_file.empty()) return AskForLine(sources, question);
-  return ReadSecretFile(sources.pin_file).transform(FirstLine);
+  return compat::Transform(ReadSecretFile(sources.pin_file), FirstLine);
 }
 
 Result<Secret> Obtain(const std::string& word, const SecretSources& sources) {
   if (const auto blob_file = BlobFileIn(word)) return FromTpm(*blob_file, sources);
   auto text = word == "prompt" ? AskAndDecrypt(sources, kSecretQuestion, AnswerForm::kSecretText)
-                               : ReadText(word, sources).and_then(DecryptIfEncrypted);
-  return std::move(text).and_then(sources.any_text ? ParseAnySecret : ParseSecret);
+                               : compat::AndThen(ReadText(word, sources), DecryptIfEncrypted);
+  return compat::AndThen(std::move(text), sources.any_text ? ParseAnySecret : ParseSecret);
 }
 
 Result<SecretBytes> ReadSecretFd(int fd, const std::string& name, std::size_t limit) {

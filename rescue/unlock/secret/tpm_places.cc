@@ -63,7 +63,7 @@ constexpr std::size_t kPiece = 512;
 // The library's own number of an index, until the conversation ends.
 Result<std::optional<ESYS_TR>> Find(const Tpm& tpm, TPM2_HANDLE index) {
   ASSIGN_OR_RETURN(const auto handles, tpm.Handles(index));
-  if (!std::ranges::contains(handles, index)) return std::nullopt;
+  if (!compat::Contains(handles, index)) return std::nullopt;
   ESYS_TR handle = ESYS_TR_NONE;
   const TSS2_RC code =
       Esys_TR_FromTPMPublic(tpm.esys(), index, ESYS_TR_NONE, ESYS_TR_NONE, ESYS_TR_NONE, &handle);

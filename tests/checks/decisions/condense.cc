@@ -59,13 +59,14 @@ Recording WithoutRepetitions(const Recording& play) {
   std::vector<bool> is_new;
   for (const Command& command : play.commands) {
     const Advice advice = Replay(command, play).advice;
-    is_new.push_back(!std::ranges::contains(given, advice));
+    is_new.push_back(!compat::Contains(given, advice));
     given.push_back(advice);
     if (is_new.back()) needed.insert(command.compare.begin(), command.compare.end());
   }
   Recording kept = {.about = play.about, .scene = play.scene, .commands = {}};
-  for (const auto& [command, has_new_advice] : std::views::zip(play.commands, is_new)) {
-    if (has_new_advice || needed.contains(command.diagnose)) kept.commands.push_back(command);
+  for (std::size_t i = 0; i < play.commands.size(); ++i) {
+    const auto& command = play.commands[i];
+    if (is_new[i] || needed.contains(command.diagnose)) kept.commands.push_back(command);
   }
   return kept;
 }
@@ -116,7 +117,7 @@ Result<Recording> Condense(const std::vector<Recording>& plays) {
     Command replayed = Replay(command, recording);
     RETURN_IF_ERROR(CheckFaithful(replayed, command.prints));
     replayed.depends_on_timing = !std::ranges::all_of(summaries, [&](const auto& of_play) {
-      return std::ranges::contains(of_play, Summary(replayed));
+      return compat::Contains(of_play, Summary(replayed));
     });
     recording.commands.push_back(std::move(replayed));
   }
@@ -126,7 +127,7 @@ Result<Recording> Condense(const std::vector<Recording>& plays) {
 Status CheckSameAdvice(const Recording& recording, const Recording& play) {
   const std::vector<std::string> given = Summaries(play);
   for (const Command& command : recording.commands) {
-    if (command.depends_on_timing || std::ranges::contains(given, Summary(command))) continue;
+    if (command.depends_on_timing || compat::Contains(given, Summary(command))) continue;
     return Fail(ErrorKind::kOther, "advice-differs",
                 fmt::format("the scene no longer gives this advice:\n  {}\nIt gives:\n  {}",
                             Summary(command), fmt::join(given, "\n  ")));

@@ -42,6 +42,6 @@ Status RunCondense(std::span<char*> arguments) {
 
 int main(int argc, char** argv) {
   const rescue::Status status = rescue::decisions::RunCondense({argv + 1, argv + argc});
-  if (!status) fmt::println(stderr, "{}", status.error().message);
+  if (!status) fmt::print(stderr, "{}\n", status.error().message);
   return status ? 0 : 1;
 }

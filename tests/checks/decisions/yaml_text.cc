@@ -20,7 +20,7 @@ bool NeedsNoQuotes(std::string_view text, bool is_in_flow) {
   const bool is_number = text.find_first_not_of("0123456789") == std::string_view::npos;
   return !is_number && (is_letter_or_digit(text.front()) || text.front() == '/') &&
          std::ranges::all_of(text, is_safe) && !text.contains(": ") && !text.ends_with(':') &&
-         !text.ends_with(' ') && !std::ranges::contains(kKeywords, text);
+         !text.ends_with(' ') && !compat::Contains(kKeywords, text);
 }
 
 std::string Scalar(const YamlTree& value, bool is_in_flow) {
