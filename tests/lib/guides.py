@@ -31,7 +31,9 @@ FORBIDDEN = {"DEVICE=/dev/sdb": "AWS would report that name with its prefix, and
              "abandon-instances": "the load balancer reaches only members of the instance group",
              "^az vmss update-instances (?!.*--instance-ids [$]ID$)": "it deletes the state disk of every instance that it names"}
 # These guides can end with a Constellation node that waits for its disk key.
-RECOVER_GUIDES = {"aws.md", "azure.md", "constellation.md", "gcp.md", "libvirt.md", "openstack.md"}
+RECOVER_GUIDES = {"aws.md", "azure.md", "gcp.md", "libvirt.md", "openstack.md"}
+SHARED_STEPS = ("(constellation.md#choose-the-survivor)", "safe to boot: yes", "(constellation.md#the-last-steps)")
+# constellation.md has those steps.
 RECOVER_STEP = ("constellation recover", "Starting RecoveryServer", "workstation", "constellation-mastersecret.json",
                 "constellation-conf.yaml", "constellation-state.yaml")
 # It replaces the container's whole command, the program too.
@@ -97,7 +99,8 @@ def check_in_zsh(path: str, commands: list[str]) -> list[str]:
 def check_statements(path: str, text: str) -> list[str]:
     """Returns what the guide fails to say."""
     name, words = os.path.basename(path), " ".join(text.split())
-    needed = ("**not run**", *(RECOVER_STEP if name in RECOVER_GUIDES else ()))
+    needed = ("**not run**", *(SHARED_STEPS if name in RECOVER_GUIDES else ()),
+              *(RECOVER_STEP if name == "constellation.md" else ()))
     problems = [f"{path}: does not mention {phrase}" for phrase in needed if phrase not in words]
     if not re.search("uncertain|might not|may differ", words):
         problems.append(f"{path}: does not say what is uncertain")
