@@ -15,7 +15,7 @@ constexpr std::size_t kPageWidth = 100;
 constexpr std::string_view kFirstHeading = "## Rejected disks\n";
 
 constexpr std::string_view kRejectedDisks = R"(
-A rejected disk was not changed. The exit code is 5.
+A rejected disk was not changed. The exit code is 5, and the error's hint has the commands to run.
 
 )";
 
@@ -52,7 +52,7 @@ std::string MakeSections() {
     if (row.next == disk::kHeaderBackup) {
       headers += Item(row.code, Sentence(row.meaning));
     } else {
-      disks += Item(row.code, Sentence(row.meaning) + " " + Sentence(FromMarkup(row.next).text()));
+      disks += Item(row.code, Sentence(row.meaning));
     }
     if (!row.acceptable.empty()) {
       header_overrides +=
