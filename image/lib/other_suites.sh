@@ -6,19 +6,24 @@
 # Where modules can't be had the tree is made without these, and tests/run counts them as skipped.
 #
 # A User-Mode Linux that runs on processors with AMX, which trixie's does not, and twice as fast: its package in /var/tmp, for image/workshop.
+#
+# Usage: other_suites.sh URI [KEPT TREE]. prepare-container passes the last two. KEPT is the directory
+# for the etcds that are built; if it is '', none is. User-Mode Linux and its C library are unpacked into TREE.
 set -euo pipefail
 
-uri=$1 kept=/var/cache/apt/archives/etcd
+uri=$1 kept=${2-/var/cache/apt/archives/etcd} uml_tree=${3-}
+keyring=/usr/share/keyrings/debian-archive-keyring.gpg
 modules=(go.etcd.io/etcd/server/v3 go.etcd.io/etcd/etcdctl/v3 go.etcd.io/etcd/etcdutl/v3)
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 cd "$scratch"
 mkdir -p lists/partial
 apt=(-q -o Acquire::Check-Valid-Until=false -o Dir::Etc::SourceList="$PWD/sources.list" -o Dir::Etc::SourceParts=/dev/null
-  -o Dir::State::Lists="$PWD/lists" -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache=)
+  -o Dir::State::Lists="$PWD/lists" -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache= -o Dir::State::Status=/dev/null
+  -o Dir::Etc::Preferences=/dev/null -o Dir::Etc::PreferencesParts=/dev/null -o APT::Default-Release= -o APT::Sandbox::User=root)
 
 use_suite() {
-  echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $uri $1 main" > sources.list
+  echo "deb [arch=amd64 signed-by=$keyring] $uri $1 main" > sources.list
   apt-get "${apt[@]}" update
 }
 
@@ -32,7 +37,7 @@ unpack() {
 
 install_programs() {
   mkdir -p "/usr/lib/etcd/$1"
-  cp "$2"/* "/usr/lib/etcd/$1"
+  cp --remove-destination "$2"/* "/usr/lib/etcd/$1"
 }
 
 # released: the newest release of each series that Debian lacks. (3.8.0-alpha.0 is a 3.7.)
@@ -51,12 +56,20 @@ build() (
 
 for suite in bookworm trixie forky; do
   use_suite "$suite"
-  unpack etcd-server etcd-client
+  unpack etcd-server etcd-client debian-archive-keyring
+  # Each suite has the keys of the next one, which an old container may lack.
+  keyring=$PWD/$suite.gpg
+  cp -L usr/share/keyrings/debian-archive-keyring.gpg "$keyring"
   install_programs "$(usr/bin/etcd --version | sed -n 's/^etcd Version: //p')" usr/bin
   rm -r usr
 done
-apt-get "${apt[@]}" download user-mode-linux
-mv ./*.deb /var/tmp/
+if [ -n "$uml_tree" ]; then
+  (mkdir "$uml_tree" && cd "$uml_tree" && unpack user-mode-linux libc6)
+else
+  apt-get "${apt[@]}" download user-mode-linux
+  mv ./*.deb /var/tmp/
+fi
+[ -n "$kept" ] || exit 0
 
 go=$(apt-cache "${apt[@]}" depends golang-go | sed -n 's/^ *Depends: \(golang-[0-9.]*\)-go$/\1/p')
 unpack "$go-go" "$go-src"

@@ -11,7 +11,7 @@ import time
 
 SLOWEST = 10
 TIERS = ("fuzz", "torture", "peers", "symptoms", "runbooks", "lives", "outages", "disk",
-         "terminal", "boot", "release", "stores", "kubernetes")
+         "terminal", "boot", "release", "stores", "clouds", "hosts", "kubernetes")
 WHY = re.compile(r"\w+Error: |\S+: FAILED:")   # Python's, Catch2's
 
 
@@ -40,7 +40,7 @@ def main():
             ended[tier] = time.monotonic()
             counts[tier] = counts.get(tier, 0) + 1
         if start or result:
-            failed = result.group(1) if result and "***" in line else ""
+            failed = result.group(1) if result and "***" in line and "***Skipped" not in line else ""
         elif failed and line.strip() and not WHY.match(reasons.get(failed, "")):
             reasons[failed] = line.strip()
         if re.match(r"\d+% tests passed", line) and not in_summary:

@@ -13,7 +13,7 @@ sys.path.insert(0, os.path.join(HERE, "..", "lib"))
 
 from etcdlab import network, tpm  # noqa: E402
 
-software_tpm, leave_network = tpm.software_tpm, network.leave
+software_tpm, leave_network = tpm.software_tpm, network.leave_or_exit
 SURVIVOR = os.path.join(HERE, "..", "fixtures", "survivors", "3530-learner.tar.xz")
 UUID = "78587c41-ed99-4337-8022-dc28be882f72"
 CONSENT = {"luks-uuid": UUID}

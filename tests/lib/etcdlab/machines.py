@@ -13,7 +13,6 @@ machines to one switch, from which nothing else can be reached. Their supervisor
 
 import concurrent.futures
 import contextlib
-import os
 import pathlib
 import shutil
 import signal
@@ -23,7 +22,7 @@ import threading
 import time
 import traceback
 
-from . import LabError, Skipped, check, network, versions
+from . import LabError, check, namespaces, network, versions
 from .gateway import Gateway
 from .pipeline import Pipeline
 
@@ -123,11 +122,11 @@ def make_root(directory):
 def in_network(namespace):
     """Sockets that this thread opens meanwhile belong to the namespace with that path."""
     with open("/proc/thread-self/ns/net", "rb") as own, open(namespace, "rb") as other:
-        os.setns(other, os.CLONE_NEWNET)
+        namespaces.enter(other, namespaces.NETWORK)
         try:
             yield
         finally:
-            os.setns(own, os.CLONE_NEWNET)
+            namespaces.enter(own, namespaces.NETWORK)
 
 
 class LocalClient(Gateway):
@@ -352,10 +351,8 @@ class Rack:
     """Create it in the main thread, which enters new mount and network namespaces."""
 
     def __init__(self, directory, program, version, size, make_supervisor):
-        try:
-            os.unshare(os.CLONE_NEWNS | os.CLONE_NEWNET)
-        except PermissionError as error:
-            raise Skipped("namespaces are not permitted here") from error
+        namespaces.require()
+        namespaces.unshare(namespaces.MOUNT | namespaces.NETWORK)
         network.leave()
         self.directory, self.program, self.version = pathlib.Path(directory), program, version
         self.flags = {}  # of every member's etcd

@@ -1,6 +1,7 @@
 """etcd as a child process on loopback: start, wait until it serves, kill; nothing outlives this program."""
 
 import atexit
+import contextlib
 import ctypes
 import fcntl
 import os
@@ -40,10 +41,18 @@ def environment():
     return env
 
 
-def _block_lock(base):
-    folder = os.path.join(tempfile.gettempdir(), "etcd-rescue-ports-%d" % os.getuid())
-    os.makedirs(folder, mode=0o700, exist_ok=True)
-    return os.open(os.path.join(folder, str(base)), os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o600)
+def open_lock(name):
+    """Returns a descriptor for flock. All users share the locks, as they share the ports.
+
+    A lock is a directory, because Linux may refuse to open another user's file below /tmp.
+    """
+    locks = os.path.join(tempfile.gettempdir(), "etcd-rescue-locks")
+    lock = os.path.join(locks, str(name))
+    for path, mode in ((locks, 0o1777), (lock, 0o755)):
+        with contextlib.suppress(FileExistsError):
+            os.mkdir(path)
+            os.chmod(path, mode)
+    return os.open(lock, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
 
 
 def hold_ports(urls):
@@ -51,7 +60,7 @@ def hold_ports(urls):
     ends. To be called before reserve_ports: whoever waits holds nothing that others wait for."""
     ports = {int(port) for url in urls for port in re.findall(r":(\d+)", url)}
     for base in sorted({port - (port - PORT_FIRST) % PORT_BLOCK for port in ports if PORT_FIRST <= port < PORT_LAST + PORT_BLOCK}):
-        lock = _block_lock(base)
+        lock = open_lock(base)
         fcntl.flock(lock, fcntl.LOCK_EX)
         _reserved.append(lock)
 
@@ -61,7 +70,7 @@ def reserve_ports():
     bases = list(range(PORT_FIRST, PORT_LAST + 1, PORT_BLOCK))
     random.SystemRandom().shuffle(bases)
     for base in bases:
-        lock = _block_lock(base)
+        lock = open_lock(base)
         try:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except OSError:

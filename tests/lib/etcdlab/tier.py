@@ -16,7 +16,7 @@ import tempfile
 import time
 import traceback
 
-from . import LabError, Skipped, folder, network, process, regressions, versions
+from . import LabError, Skipped, container, folder, namespaces, network, process, regressions, versions
 from .runner import Runner
 
 REPOSITORY = os.path.realpath(os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "..", ".."))
@@ -45,8 +45,14 @@ class Bench:
         os.makedirs(self.work)
         os.makedirs(self.base, exist_ok=True)
         # Where mounting is forbidden, no case can hide a directory either.
-        if _enter_mount_namespace():
+        if namespaces.are_available():
+            _enter_mount_namespace()
             self._move_out_of_the_clone(in_memory=not options.keep and _has_memory_to_spare())
+        elif not options.keep:
+            # The path of a Unix socket has at most 107 bytes, and the clone may be anywhere.
+            self.work = tempfile.mkdtemp(prefix="case-", dir="/tmp")
+            os.chmod(self.work, 0o755)
+            atexit.register(folder.remove_folder, self.work)
 
     def _move_out_of_the_clone(self, in_memory):
         """Mounts the case's directory and the program's directory below /tmp.
@@ -86,12 +92,9 @@ class Bench:
 
 
 def _enter_mount_namespace():
-    """Returns whether later mounts are visible only to this process and its children."""
-    try:
-        os.unshare(os.CLONE_NEWNS)
-    except OSError:
-        return False
-    return subprocess.run(["mount", "--make-rprivate", "/"], check=False).returncode == 0
+    """Makes later mounts visible only to this process and its children."""
+    namespaces.unshare(namespaces.MOUNT)
+    subprocess.run(["mount", "--make-rprivate", "/"], check=True)
 
 
 def _has_memory_to_spare():
@@ -123,11 +126,22 @@ def _keep_logs(work, target):
                 shutil.copyfile(path, kept)
 
 
+def _exit_unless_safe(suite, name):
+    try:
+        if not namespaces.are_available():
+            container.admit(suite, name)
+    except Skipped as reason:
+        print("skipped: %s" % reason)
+        sys.exit(Skipped.STATUS)
+    except LabError as error:
+        sys.exit("LabError: %s" % error)
+
+
 def _run_one(options, make_bench, function, name, seed):
     """One case in this process. Exit status; the last line printed is its summary, or the reason."""
     process.clean_up_on_exit()
     if make_bench.alone:
-        network.leave()
+        network.leave_or_exit(options.etcd_rescue)
     bench = make_bench(options, name, seed)
     try:
         print(function(bench))
@@ -210,12 +224,14 @@ def main(description, make_bench, groups, fixture_cases=lambda folder: {}, losse
         print(losses(options.work))
         return 0
     options.etcd_rescue = os.path.abspath(options.etcd_rescue)
-    if not os.access(options.etcd_rescue, os.X_OK):
-        parser.error("%s is not there: build it first" % options.etcd_rescue)
     if options.case:
         found = _find(groups, options.case) or _find(groups, versions.as_found(options.case))
         if not found:
             parser.error("no case %s; see --list --long" % options.case)
+        _exit_unless_safe(tier, options.case)
+    if not os.access(options.etcd_rescue, os.X_OK):
+        parser.error("%s is not there: build it first" % options.etcd_rescue)
+    if options.case:
         return _run_one(options, make_bench, found[0], options.case, found[1])
 
     process.clean_up_on_exit()
@@ -228,7 +244,7 @@ def main(description, make_bench, groups, fixture_cases=lambda folder: {}, losse
     passed = runner.run(_names(tier, groups, options.long, make_bench))
     if losses:
         print(losses(options.work))
-    print("%s tier: %.0f s" % (tier, time.monotonic() - started))
+    print("suite %s: %.0f s" % (tier, time.monotonic() - started))
     print("%d passed, %d failed, %d skipped" % (len(runner.passed), len(runner.failed), len(runner.skipped)))
     if passed and own_work and not options.keep:
         folder.remove_folder(options.work)

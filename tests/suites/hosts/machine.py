@@ -14,7 +14,7 @@ import termios
 import time
 import uuid
 
-from etcdlab import LabError, Skipped, check
+from etcdlab import LabError, Skipped, check, namespaces
 from etcdlab.waiting import wait_until
 
 COMMAND_SECONDS = 300
@@ -61,7 +61,7 @@ class Site:
         mounts = [line.split() for line in pathlib.Path("/proc/mounts").read_text().splitlines()]
         hierarchies = [mount[1] for mount in mounts if mount[2] == "cgroup2"]
         if os.geteuid() != 0 or not hierarchies or not os.access(hierarchies[0], os.W_OK):
-            raise Skipped("the machines need root and a writable cgroup2 hierarchy")
+            raise namespaces.lack_of_privileges("the machines need root and a writable cgroup2 hierarchy")
         if not self.tree.is_dir() or not shutil.which("systemd-nspawn"):
             raise Skipped("the machines are not installed; tests/run hosts installs them")
         # Hard links need the file system of the tree.

@@ -8,12 +8,13 @@ import shutil
 import subprocess
 
 from bench import check, versions
+from etcdlab import namespaces
 from etcdlab.cluster import QUICK_ELECTIONS, Cluster
 
 
 def become_docker_host(members):
     """Gives this process a /var/lib of its own, which has a container for each member."""
-    os.unshare(os.CLONE_NEWNS)
+    namespaces.unshare(namespaces.MOUNT)
     subprocess.run(["mount", "--make-rprivate", "/"], check=True)
     subprocess.run(["mount", "-t", "tmpfs", "host", "/var/lib"], check=True)
     for member in members:

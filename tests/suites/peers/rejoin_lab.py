@@ -12,6 +12,7 @@ import threading
 import time
 
 from bench import check, folder, versions
+from etcdlab import namespaces
 from etcdlab.client import EtcdClient, EtcdError, revision_of
 from etcdlab.cluster import Cluster, initial_cluster, make_certificates, tls_flags
 from etcdlab.supervised import SupervisedMember
@@ -172,7 +173,7 @@ class RejoinCluster(Cluster):
     def add_host_names(self):
         with open(self.bench.path("hosts"), "w") as hosts:
             hosts.write("127.0.0.1 localhost %s\n" % " ".join(m.name + ".etcd.test" for m in self.members))
-        os.unshare(os.CLONE_NEWNS)
+        namespaces.unshare(namespaces.MOUNT)
         subprocess.run(["mount", "--make-rprivate", "/"], check=True)
         subprocess.run(["mount", "--bind", self.bench.path("hosts"), "/etc/hosts"], check=True)
 

@@ -18,7 +18,7 @@ import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "..", "lib"))
 
-from etcdlab import Skipped, check, network, process, tier, versions  # noqa: E402
+from etcdlab import check, namespaces, network, process, tier, versions  # noqa: E402
 from etcdlab.client import EtcdClient  # noqa: E402
 from etcdlab.cluster import Cluster, Member, make_certificates, tls_flags  # noqa: E402
 from etcdlab.pipeline import Pipeline  # noqa: E402
@@ -195,10 +195,8 @@ class ControlPlane(Cluster):
         self.bench, self.version = bench, versions.newest("3.5")
         super().__init__(bench.work, versions.program(self.version, "etcd"),
                          tls_flags(PKI, server="server", peer="peer"))
-        try:
-            os.unshare(os.CLONE_NEWNS | os.CLONE_NEWNET)
-        except PermissionError as error:
-            raise Skipped("namespaces are not permitted here") from error
+        namespaces.require()
+        namespaces.unshare(namespaces.MOUNT | namespaces.NETWORK)
         network.leave()
 
     def start(self, size):

@@ -21,6 +21,7 @@ import urllib.parse
 from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 
+from etcdlab import namespaces
 from servers import serving
 
 HERE = os.path.dirname(os.path.realpath(__file__))
@@ -58,7 +59,7 @@ def backups() -> dict[str, bytes]:
 
 def alone(bench: Any, *lines: str) -> None:
     """Besides the network, names are this process's and its children's own; `lines` are those of /etc/hosts."""
-    os.unshare(os.CLONE_NEWNS)
+    namespaces.unshare(namespaces.MOUNT)
     with open(bench.path("hosts"), "w", encoding="ascii") as hosts:
         hosts.write("\n".join(("127.0.0.1 localhost",) + lines) + "\n")
     subprocess.run(["mount", "--make-rprivate", "/"], check=True)

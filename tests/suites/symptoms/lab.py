@@ -5,7 +5,7 @@ import re
 import shutil
 import subprocess
 
-from etcdlab import process, recording, versions
+from etcdlab import namespaces, process, recording, versions
 from etcdlab.cluster import Cluster, Member
 from etcdlab.rescue import Rescue
 
@@ -93,7 +93,7 @@ class Lab(Cluster):
 
     def _become_node(self, work):
         """Gives this process an /etc, a /var/lib and a /var/log of its own."""
-        os.unshare(os.CLONE_NEWNS)
+        namespaces.unshare(namespaces.MOUNT)
         subprocess.run(["mount", "--make-rprivate", "/"], check=True)
         subprocess.run(["mount", "--bind", work, WORK], check=True)
         subprocess.run(["cp", "-a", "/etc", self.path("etc")], check=True)

@@ -1,0 +1,43 @@
+# shellcheck shell=bash
+# Finds Debian's packages. Sourced after stage.sh.
+
+# packages_in LIST...: prints the names in files such as workshop.list, one per line.
+packages_in() { sed 's/#.*//' "$@" | tr -s ' ' '\n' | sed '/^$/d'; }
+
+# A broken third-party source makes apt-get fail although Debian's lists have arrived. If those are
+# missing, the installation says so.
+update_package_lists() { apt-get -q update || true; }
+
+# listed_mirror: prints the URI of this machine's Debian suite, or nothing if apt has no such list.
+listed_mirror() {
+  # shellcheck disable=SC2016  # apt expands these
+  apt-get indextargets --format '$(ORIGIN) $(COMPONENT) $(REPO_URI) $(LABEL)' 'Created-By: Packages' |
+    awk '/^Debian main (https?|ftp|file):/ && $4 != "Debian-Security" && !found++ { print $3 }'
+}
+
+mirror() {
+  local uri=${ETCD_RESCUE_MIRROR:-$(listed_mirror)}
+  if [ -z "$uri" ] && [ "$(os_release ID)" = debian ]; then
+    update_package_lists >&2
+    uri=$(listed_mirror)
+  fi
+  : "${uri:=http://deb.debian.org/debian}"
+  printf '%s\n' "${uri%/}"
+}
+
+# unpack_from_debian URI SUITE DIRECTORY PACKAGE...: unpacks packages into a new directory. apt
+# checks their signatures, and this machine's sources and lists stay as they are.
+unpack_from_debian() (
+  mkdir -p "$3/lists/partial"
+  cd "$3" || exit
+  echo "deb [arch=amd64 signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $1 $2 main" > sources.list
+  options=(-q -o Dir::Etc::SourceList="$PWD/sources.list" -o Dir::Etc::SourceParts=/dev/null
+    -o Dir::Etc::Preferences=/dev/null -o Dir::Etc::PreferencesParts=/dev/null -o APT::Default-Release=
+    -o Dir::State::Lists="$PWD/lists" -o Dir::State::Status=/dev/null -o Dir::Cache::pkgcache=
+    -o Dir::Cache::srcpkgcache= -o Acquire::Check-Valid-Until=false -o APT::Sandbox::User=root)
+  # Hooks of this machine's apt may fail. Without a verified list, the download fails.
+  apt-get "${options[@]}" update || true
+  apt-get "${options[@]}" download "${@:4}"
+  for package in *.deb; do dpkg-deb -x "$package" .; done
+  rm -r lists sources.list ./*.deb
+)
