@@ -2,21 +2,14 @@
 import argparse
 import contextlib
 import os
-import re
 import signal
 import sys
-import termios
-import threading
-import tty
 from collections.abc import Iterator
 
 import vm
+from serial_console import ESCAPE_KEY, FIRMWARE_ENDS, attached, show
 
 TIMED_OUT = 124
-# The last line of the firmware, which has cleared the screen. The image says nothing before its first one.
-FIRMWARE_ENDS = re.compile(rb"^BdsDxe: starting .*\n", re.MULTILINE)
-# What the machine may have left switched on: colours, line drawing, a scrolling region, a hidden cursor, marks around what is pasted.
-USUAL_TERMINAL = b"\x1b[0m\x1b(B\x1b[r\x1b[?25h\x1b[?2004l\x1b[999;1H\r\n"
 
 
 def arguments() -> argparse.Namespace:
@@ -46,34 +39,6 @@ def arguments() -> argparse.Namespace:
     if options.direct and (options.secure_boot or options.tpm_state):
         parser.error("--secure-boot and --tpm-state need the firmware, which --direct leaves out")
     return options
-
-
-def show(text: bytes) -> None:
-    sys.stdout.buffer.write(text)
-    sys.stdout.buffer.flush()
-
-
-def pass_keys(machine: vm.Vm, end_key: bytes) -> None:
-    with contextlib.suppress(OSError, ValueError):  # the machine, or the terminal, is gone
-        while keys := os.read(sys.stdin.fileno(), 4096):
-            if end_key in keys:
-                os.kill(os.getpid(), signal.SIGINT)
-                return
-            machine.type(keys)
-
-
-@contextlib.contextmanager
-def console(machine: vm.Vm, end_key: bytes) -> Iterator[None]:
-    """This terminal is the machine's: bytes pass as they are, both ways."""
-    before = termios.tcgetattr(sys.stdin)
-    tty.setraw(sys.stdin)
-    machine.tap = show
-    threading.Thread(target=pass_keys, args=(machine, end_key), daemon=True).start()
-    try:
-        yield
-    finally:
-        show(USUAL_TERMINAL)
-        termios.tcsetattr(sys.stdin, termios.TCSADRAIN, before)
 
 
 def follow(machine: vm.Vm, job_given: bool, timeout: float | None, hello: str) -> tuple[int, str]:
@@ -112,8 +77,7 @@ def socket_at(path: str, machine: vm.Vm) -> Iterator[None]:
 
 
 def boot(machine: vm.Machine, job_given: bool, timeout: float | None, rpc: str = "") -> int:
-    # Without a job there is the wizard, which has a use for Ctrl-C. Ctrl-] is what leaves other consoles (telnet, virsh).
-    end_key, its_name = (b"\x03", "Ctrl-C") if job_given else (b"\x1d", "Ctrl-]")
+    end_key, its_name = (b"\x03", "Ctrl-C") if job_given else (ESCAPE_KEY, "Ctrl-]")
     at_terminal = sys.stdin.isatty() and sys.stdout.isatty()
     try:
         with vm.Vm(machine) as running:
@@ -125,7 +89,7 @@ def boot(machine: vm.Machine, job_given: bool, timeout: float | None, rpc: str =
             wait = "up to a minute" if running.accelerator == "tcg" else "a few seconds"
             hello = f"image/boot: the first screen takes {wait}; {ends}\r\n" if at_terminal else ""
             port = socket_at(rpc, running) if rpc else contextlib.nullcontext()
-            with port, console(running, end_key) if at_terminal else contextlib.nullcontext():
+            with port, attached(running, end_key) if at_terminal else contextlib.nullcontext():
                 status, said = follow(running, job_given, timeout, hello)
     except (vm.MachineError, OSError) as error:
         status, said = 1, str(error)

@@ -1,6 +1,7 @@
 """The pieces of the disaster that image/demo and tests/suites/boot play: a killed cluster's survivor on a state disk in
 Constellation's format, the job and the secret, and what to look for afterwards."""
 import base64
+import contextlib
 import hashlib
 import hmac
 import json
@@ -21,6 +22,8 @@ STAGE = re.compile(rb"^(find|unlock|inspect|plan|rehearse|apply|verify|seal) +(o
                    re.MULTILINE)
 FIRST_LINE = re.compile(rb"^(?:etcd-rescue |find )", re.MULTILINE)
 KERNEL_DIED = re.compile(rb"\] Oops: ")  # and goes on in some way
+# The frames of a Python traceback, without the error that follows them.
+TRACEBACK_FRAMES = re.compile(r"^Traceback .*\n(?:  .*\n)+", re.MULTILINE)
 
 MANIFEST = """apiVersion: v1
 kind: Pod
@@ -67,6 +70,7 @@ class Expected(TypedDict):
     etcd: str               # version
     old_flags: list[str]    # of the survivor's etcd
     survivor: dict[str, Any]
+    members: list[dict[str, Any]]
     cluster_id: str
     acked_writes: int
 
@@ -79,14 +83,26 @@ class Entry(NamedTuple):
     content: str    # SHA-256, or a link's target
 
 
+def _stop(child: subprocess.Popen[str]) -> None:
+    """Lets a program stop its own children before it is killed. Ctrl-C may already have reached it."""
+    for seconds, escalate in ((1, child.terminate), (10, child.kill)):
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            child.wait(seconds)
+        escalate()
+
+
 def run(command: list[str], cwd: str | None = None) -> str:
     """Runs a program to its end; its error output is part of the failure."""
-    done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
-                          text=True, check=False, cwd=cwd)
-    if done.returncode != 0:
-        tail = "\n".join((done.stderr + done.stdout).strip().splitlines()[-15:])
-        raise Failure(f"{os.path.basename(command[0])} failed with status {done.returncode}:\n{tail}")
-    return done.stdout
+    with subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                          text=True, cwd=cwd) as child:
+        try:
+            output, errors = child.communicate()
+        finally:
+            _stop(child)
+    if child.returncode != 0:
+        tail = "\n".join((TRACEBACK_FRAMES.sub("", errors) + output).strip().splitlines()[-15:])
+        raise Failure(f"{os.path.basename(command[0])} failed with status {child.returncode}:\n{tail}")
+    return output
 
 
 def write(path: str, text: str, mode: int = 0o600) -> None:

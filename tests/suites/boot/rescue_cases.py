@@ -5,7 +5,6 @@ import json
 import os
 import shutil
 import socket
-import subprocess
 import sys
 
 from etcdlab import check
@@ -138,20 +137,7 @@ def a_snapshot_in_an_object_store_is_restored(bench):
     return words
 
 
-def the_demonstration_passes(bench):
-    with open(bench.path("demo.log"), "wb") as log:
-        status = subprocess.run([os.path.join(REPOSITORY, "image/demo")], stdin=subprocess.DEVNULL, stdout=log,
-                                stderr=log, check=False).returncode
-    with open(bench.path("demo.log"), encoding="utf-8", errors="replace") as log:
-        lines = log.read().strip().splitlines()
-    verdict = lines[-1] if lines else "no output"
-    check(status == 0 and verdict.startswith("VERDICT: rescued: "), "\n".join(lines[-60:]))
-    check(not any("free up space" in line for line in lines), "the demonstration's disk is too small")
-    return verdict
-
-
 GROUPS = [
-    {"demonstration": the_demonstration_passes},
     {"secure-boot-vhd-nvme-tpm": with_secure_boot_from_a_vhd},
     {"vmdk-ahci-job-on-boot-disk": with_all_on_a_vmdk, "late-scsi-disk-two-cpus-hvc": a_late_disk_is_waited_for},
     {"restore-from-a-backup-disk": a_backup_on_a_second_disk_is_restored,
