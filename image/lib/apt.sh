@@ -25,19 +25,20 @@ mirror() {
   printf '%s\n' "${uri%/}"
 }
 
-# unpack_from_debian URI SUITE DIRECTORY PACKAGE...: unpacks packages into a new directory. apt
-# checks their signatures, and this machine's sources and lists stay as they are.
+# unpack_from_debian URI SUITE DIRECTORY KEYRING PACKAGE...: unpacks packages into a new directory.
+# apt checks their signatures, and this machine's sources and lists stay as they are.
 unpack_from_debian() (
   mkdir -p "$3/lists/partial"
+  cp "$4" "$3/"
   cd "$3" || exit
-  echo "deb [arch=amd64 signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $1 $2 main" > sources.list
+  echo "deb [arch=amd64 signed-by=$PWD/${4##*/}] $1 $2 main" > sources.list
   options=(-q -o Dir::Etc::SourceList="$PWD/sources.list" -o Dir::Etc::SourceParts=/dev/null
     -o Dir::Etc::Preferences=/dev/null -o Dir::Etc::PreferencesParts=/dev/null -o APT::Default-Release=
     -o Dir::State::Lists="$PWD/lists" -o Dir::State::Status=/dev/null -o Dir::Cache::pkgcache=
     -o Dir::Cache::srcpkgcache= -o Acquire::Check-Valid-Until=false -o APT::Sandbox::User=root)
   # Hooks of this machine's apt may fail. Without a verified list, the download fails.
   apt-get "${options[@]}" update || true
-  apt-get "${options[@]}" download "${@:4}"
+  apt-get "${options[@]}" download "${@:5}"
   for package in *.deb; do dpkg-deb -x "$package" .; done
   rm -r lists sources.list ./*.deb
 )

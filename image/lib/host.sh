@@ -97,7 +97,6 @@ require_user_namespace() {
   fi
   command -v debootstrap > /dev/null || missing="$missing debootstrap"
   command -v newuidmap > /dev/null || missing="$missing uidmap"
-  [ -e /usr/share/keyrings/debian-archive-keyring.gpg ] || missing="$missing debian-archive-keyring"
   [ -z "$missing" ] || die "run this as root, or first run: sudo apt-get install$missing"
   unshare --user --map-root-user --map-auto true 2> /dev/null ||
     die "an ordinary user needs util-linux 2.38 and ranges in /etc/subuid and /etc/subgid: run this as root (sudo)"
