@@ -17,7 +17,10 @@ usage() { sed -n -e 1d -e '/^set/q' -e 's/^# \{0,1\}//p' "$0"; }
 
 # help_if_asked ARGUMENT...
 help_if_asked() {
-  case " ${*-} " in *' --help '* | *' -h '*) usage; exit 0 ;; esac
+  local word
+  for word in "$@"; do
+    case $word in -h | --help) usage; exit 0 ;; esac
+  done
 }
 
 # in_workshop ARGUMENT...: the calling script goes on in the workshop. What its --help says needs none.

@@ -34,6 +34,11 @@ def newest(series):
     return of(series)[-1]
 
 
+def newest_up_to(series):
+    """Returns the newest version of the series, or of an earlier one if it is not installed."""
+    return newest(max((name for name in by_series() if _numbers(name) <= _numbers(series)), key=_numbers))
+
+
 def by_series():
     """{series: its versions}: 3.4 and 3.5, and what else there is."""
     found = os.listdir(FOLDER) if os.path.isdir(FOLDER) else []

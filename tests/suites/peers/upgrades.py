@@ -92,7 +92,7 @@ def downgrade_case(bench, version):
 
 
 def groups():
-    if not versions.of("3.6"):
+    if "3.6" in versions.missing_series():
         return []
     v2_data = [{"v2-data-%s-%s" % (place, version): functools.partial(v2_data_case, version=version, snapshot_count=count)
                 for version in versions.of("3.5")} for place, count in (("in-snapshot", 20), ("in-wal", aging.SNAPSHOT_COUNT))]

@@ -14,7 +14,7 @@ def diagnosis_of(lab, *arguments):
     return lab.rescue.run("diagnose", *arguments, "--json").json()
 
 
-@scene(only=lambda version: version == versions.newest("3.6"))
+@scene(only=lambda version: version == versions.newest_up_to("3.6"))
 def two_etcds_on_a_node(lab):
     lab.start(1)
     events = "/var/lib/etcd-events"
@@ -31,7 +31,7 @@ def two_etcds_on_a_node(lab):
     check(both["exit"] == 1, "the exit code hides the broken one")
 
 
-@scene(only=lambda version: version in (versions.newest("3.4"), versions.newest("3.6")))
+@scene(only=lambda version: version in (versions.newest("3.4"), versions.newest_up_to("3.6")))
 def only_client_ports_are_reachable(lab):
     """The members' peer URLs are sockets, so this machine does not have the member's address."""
     os.chdir(lab.path())
