@@ -58,8 +58,10 @@ for suite in bookworm trixie forky; do
   use_suite "$suite"
   unpack etcd-server etcd-client debian-archive-keyring
   # Each suite has the keys of the next one, which an old container may lack.
-  keyring=$PWD/$suite.gpg
-  cp -L usr/share/keyrings/debian-archive-keyring.gpg "$keyring"
+  if [ "$suite" != forky ]; then
+    keyring=$PWD/$suite.gpg
+    cp -L usr/share/keyrings/debian-archive-keyring.gpg "$keyring"
+  fi
   install_programs "$(usr/bin/etcd --version | sed -n 's/^etcd Version: //p')" usr/bin
   rm -r usr
 done
