@@ -478,4 +478,15 @@ Result<UndoOutcome> Undo(FileSystem& data, FileSystem& journals,
   return outcome;
 }
 
+Status Revert(FileSystem& data, const EditList& edits) {
+  for (const Edit& edit : edits) {
+    RETURN_IF_ERROR(Perform(data, edit));
+    for (const std::string& path : PathsOf(edit)) {
+      RETURN_IF_ERROR(ChangesNames(edit) ? data.SyncDirectory(ParentPath(path))
+                                         : data.SyncFile(path));
+    }
+  }
+  return {};
+}
+
 }  // namespace rescue::edit

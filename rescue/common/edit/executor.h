@@ -99,4 +99,9 @@ struct UndoOutcome {
 Result<UndoOutcome> Undo(FileSystem& data, FileSystem& journals,
                          std::string_view journal_directory);
 
+// Performs edits that lead back to the state before an interrupted change, and makes them durable
+// in order. They get no journal: that of the change is still there, and after a crash the caller
+// plans the remaining edits from it again.
+Status Revert(FileSystem& data, const EditList& edits);
+
 }  // namespace rescue::edit

@@ -47,6 +47,25 @@ std::string RefusedUndo(const EditList& edits, Change change) {
 
 }  // namespace
 
+TEST_CASE("Revert makes each edit durable before the next, and stops at a failure") {
+  MemoryFileSystem files;
+  REQUIRE(files.MakeDirectory("wal", {}));
+  REQUIRE(files.CreateFile("db", {}));
+  REQUIRE(files.CreateFile("wal/new", {}));
+  const EditList edits = {WriteRange{"db", 0, ToBytes(AsBytes("meta"))}, Rename{"wal/new", "old"}};
+
+  FaultScript failing_sync{.fail_at = 1};
+  FaultFileSystem failing(files, failing_sync);
+  CHECK_FALSE(Revert(failing, edits));
+  CHECK(files.Stat("wal/new"));
+
+  FaultScript script;
+  FaultFileSystem watched(files, script);
+  REQUIRE(Revert(watched, edits));
+  CHECK(script.log == std::vector<std::string>{"write db", "sync db", "rename wal/new old",
+                                               "sync-directory wal", "sync-directory "});
+}
+
 TEST_CASE("Applies, lists and undoes, and the tree is as before") {
   const auto files = Filled();
   const Tree before = TreeOf(*files);

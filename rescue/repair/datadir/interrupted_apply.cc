@@ -164,7 +164,7 @@ Result<std::optional<Interrupted>> FindInterrupted(const Target& target) {
   return std::nullopt;
 }
 
-Result<std::optional<edit::UndoOutcome>> ForgetStarts(const Target& target) {
+Result<StartsReverted> PlanRevertingStarts(const Target& target) {
   ASSIGN_OR_RETURN(const auto found, FindInterrupted(target));
   if (found && found->finish) {
     return Fail(
@@ -174,24 +174,17 @@ Result<std::optional<edit::UndoOutcome>> ForgetStarts(const Target& target) {
                     found->journal),
         "run apply to finish renaming the files; no data is lost");
   }
-  if (found && found->former_meta) {
-    const edit::WriteRange& page = *found->former_meta;
-    RETURN_IF_ERROR(target.data->WriteAt(page.path, page.offset, page.bytes));
-    RETURN_IF_ERROR(target.data->SyncFile(page.path));
-  }
-  if (!found || found->former_names.empty()) return std::nullopt;
-  edit::UndoOutcome outcome{found->journal, 0};
+  StartsReverted plan;
+  if (found && found->former_meta) plan.edits.emplace_back(*found->former_meta);
+  if (!found || found->former_names.empty()) return plan;
   for (const edit::Rename& name : found->former_names) {
-    ASSIGN_OR_RETURN(const bool there, Exists(*target.data, name.from));
-    ASSIGN_OR_RETURN(const bool taken, Exists(*target.data, name.to));
-    if (!there || taken) continue;
-    RETURN_IF_ERROR(target.data->Rename(name.from, name.to));
-    for (const std::string& path : {name.from, name.to}) {
-      RETURN_IF_ERROR(target.data->SyncDirectory(ParentPath(path)));
-    }
-    ++outcome.edits_undone;
+    ASSIGN_OR_RETURN(const auto so_far, edit::MakeOverlay(*target.data, plan.edits));
+    ASSIGN_OR_RETURN(const bool there, Exists(*so_far, name.from));
+    ASSIGN_OR_RETURN(const bool taken, Exists(*so_far, name.to));
+    if (there && !taken) plan.edits.emplace_back(name);
   }
-  return outcome;
+  plan.outcome = edit::UndoOutcome{found->journal, plan.edits.size()};
+  return plan;
 }
 
 }  // namespace rescue::datadir

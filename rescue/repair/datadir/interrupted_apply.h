@@ -28,8 +28,13 @@ struct Interrupted {
 // The newest change that has to be taken back or finished before anything else; nothing: none.
 Result<std::optional<Interrupted>> FindInterrupted(const Target& target);
 
-// Before an undo: takes out what starts of etcd have left. Gives what came of it when that was all
-// there is to do. Error "changed-since" (kRefused) when the change can only be finished.
-Result<std::optional<edit::UndoOutcome>> ForgetStarts(const Target& target);
+// The part of an undo that the journal cannot describe: reverting what failed starts of etcd did.
+struct StartsReverted {
+  edit::EditList edits;                      // for edit::Revert
+  std::optional<edit::UndoOutcome> outcome;  // set if these edits are the whole undo
+};
+
+// Fails with "changed-since" (kRefused) if the interrupted change can only be finished.
+Result<StartsReverted> PlanRevertingStarts(const Target& target);
 
 }  // namespace rescue::datadir

@@ -31,8 +31,9 @@ Result<edit::UndoOutcome> UndoEdits(const datadir::Target& target) {
 Status RollBack(const Instance& instance) {
   const datadir::Target& target = instance.target();
   return instance.context.Do(Stage::kUndo, [&]() -> Result<std::string> {
-    ASSIGN_OR_RETURN(auto names_only, datadir::ForgetStarts(target));
-    ASSIGN_OR_RETURN(const auto undone, names_only ? *std::move(names_only) : UndoEdits(target));
+    ASSIGN_OR_RETURN(const auto starts, datadir::PlanRevertingStarts(target));
+    RETURN_IF_ERROR(edit::Revert(*target.data, starts.edits));
+    ASSIGN_OR_RETURN(const auto undone, starts.outcome ? *starts.outcome : UndoEdits(target));
     report::RemoveReport(*target.journal.files, target.journal.directory, undone);
     instance.context.Publish(report::Undone{undone});
     RETURN_IF_ERROR(ReadJournals(instance));
