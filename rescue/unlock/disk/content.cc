@@ -36,6 +36,9 @@ void Probe(int fd, Content& content) {
     return;
   }
   if (code != 0) return;
+#ifndef BLKID_SUBLKS_FSINFO  // libblkid verifies checksums only since version 2.39
+  if (Value(probe.get(), "TYPE") == "ext4" && HasWrongExt4Checksum(fd)) return;
+#endif
   content.word = Value(probe.get(), "TYPE");
   content.uuid = Value(probe.get(), "UUID");
   content.label = Value(probe.get(), "LABEL");

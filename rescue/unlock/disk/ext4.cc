@@ -45,7 +45,16 @@ std::optional<Superblock> FindSpare(int fd) {
   return std::nullopt;
 }
 
+std::uint32_t ChecksumOf(const Superblock& block) {
+  return ~Crc32c(0, BytesOf(block).first(offsetof(Superblock, checksum)));
+}
+
 }  // namespace
+
+bool HasWrongExt4Checksum(int fd) {
+  const auto block = ReadAtPlace(fd, kFirst);
+  return block && (block->read_only & kHasChecksum) != 0 && block->checksum != ChecksumOf(*block);
+}
 
 Ext4 LookForExt4(int fd) {
   if (FindSpare(fd)) return Ext4::kHasSpare;
@@ -65,7 +74,7 @@ Status MendExt4(const std::string& view) {
   }
   const ByteView bytes = BytesOf(*block);
   if ((block->read_only & kHasChecksum) != 0) {
-    block->checksum = ~Crc32c(0, bytes.first(offsetof(Superblock, checksum)));
+    block->checksum = ChecksumOf(*block);
   }
   const ssize_t put = ::pwrite(fd.get(), bytes.data(), bytes.size(), kFirst);
   if (put != static_cast<ssize_t>(bytes.size()) || ::fsync(fd.get()) != 0) {

@@ -13,6 +13,9 @@ inline constexpr std::uint64_t kSpareExt4[] = {128 * kMiB, 32 * kMiB, 8193 * kKi
 enum class Ext4 { kNone, kDamaged, kHasSpare };
 Ext4 LookForExt4(int fd);
 
+// Whether the first superblock has a checksum that does not match it.
+bool HasWrongExt4Checksum(int fd);
+
 // Puts the spare superblock in the place of the first one. For views alone: e2fsck does more.
 Status MendExt4(const std::string& view);
 

@@ -12,6 +12,7 @@
 #include "rescue/common/base/mount.h"
 #include "rescue/common/base/mount_table.h"
 #include "rescue/common/base/unique_fd.h"
+#include "rescue/unlock/disk/ext4.h"
 #include "rescue/unlock/disk/refusals.h"
 #include "rescue/unlock/disk/superblock.h"
 
@@ -56,6 +57,9 @@ Result<std::string> Recognise(int fd, bool allow_all, std::uint64_t size) {
     const char* text = nullptr;
     return blkid_probe_lookup_value(probe.get(), name, &text, nullptr) == 0 ? text : "";
   };
+#ifndef BLKID_SUBLKS_FSINFO  // libblkid verifies checksums only since version 2.39
+  if (value("TYPE") == "ext4" && HasWrongExt4Checksum(fd)) return "";
+#endif
   constexpr off_t kBtrfsDisks = 64 * kKiB + 136;  // how many, in its superblock
   ul64 disks = 1;
   if (value("TYPE") == "btrfs" && ::pread(fd, &disks, sizeof(disks), kBtrfsDisks) < 0) {
