@@ -64,7 +64,8 @@ TEST_CASE("ANewRootReusesLeavesAndOverwritesNoOldPage") {
   BucketTrees buckets;
   buckets["key"] = builder.Finish();
   Bytes bytes = tree.file.bytes();
-  for (const edit::Edit& edit : PlanNewRoot("db", before, std::move(buckets)).value()) {
+  const auto edits = PlanNewRoot("db", before, std::move(buckets)).value();
+  for (const edit::Edit& edit : edits) {
     const auto& write = std::get<edit::WriteRange>(edit);
     const std::uint64_t page = write.offset / before.page_size;
     CHECK((page < 2 || page >= before.high_water_mark));

@@ -241,7 +241,8 @@ TEST_CASE("ALogOfAnotherClusterIsNeverWhatABackendIsMadeFrom") {
   const auto data = survivor.Files();
   const auto findings = Inspect(*data).value();
   CHECK(findings.history->answer == Continuity::kDiffers);
-  for (const Alternative& way : Advise(*data, findings, {}).value().alternatives) {
+  const auto alternatives = Advise(*data, findings, {}).value().alternatives;
+  for (const Alternative& way : alternatives) {
     CHECK(way.flags != "--strategy rebuild");
   }
 }
@@ -337,7 +338,7 @@ TEST_CASE("ASnapThatIsNewerThanAllElseTellsOfAnOlderBackup") {
   options.accept_loss = true;
   const Plan plan = MakePlan(*data, findings, options).value();
   CHECK(plan.loss.newer_data);
-  CHECK(fmt::to_string(fmt::join(plan.warnings, "\n")).contains(".snap was created at entry"));
+  CHECK(fmt::format("{}", fmt::join(plan.warnings, "\n")).contains(".snap was created at entry"));
 }
 
 void ReplaceLog(FileSystem& data, const raftlog::Log& old, const raftlog::FreshLog& log) {

@@ -1,10 +1,12 @@
-// A clang plugin that limits clang-tidy to the declarations in our own files.
+// A clang plugin that limits clang-tidy to the declarations in our own files, and runs the check of dangling_ranges.h on them.
 //
 // clang-tidy 19 runs every check on all system headers and then discards the findings. With the
 // standard library, fmt and nlohmann-json that takes 40 seconds for each library.
 #include <clang/AST/ASTConsumer.h>
 #include <clang/AST/ASTContext.h>
 #include <clang/Frontend/FrontendPluginRegistry.h>
+
+#include "dangling_ranges.h"
 
 namespace {
 
@@ -19,6 +21,7 @@ class ScopeSetter final : public clang::ASTConsumer {
       if (place.isValid() && !sources.isInSystemHeader(place)) ours.push_back(declaration);
     }
     context.setTraversalScope(ours);
+    DanglingRanges(context.getDiagnostics()).TraverseAST(context);
   }
 };
 
