@@ -79,16 +79,37 @@ function(add_test_target target)
   add_executable(${target} $<TARGET_OBJECTS:test_main>)
   target_link_libraries(${target} PRIVATE test_support Catch2::Catch2)
   # Optimizing the tests themselves takes longer than it saves.
-  target_compile_options(${target} PRIVATE -O0)
+  # GCC finds shadowed names between the test files that are compiled together.
+  target_compile_options(${target} PRIVATE -O0 $<$<CXX_COMPILER_ID:GNU>:-Wno-shadow>)
   set_target_properties(${target} PROPERTIES IS_UNIT_TEST ON)
   share_headers(${target} test)
 endfunction()
 
+# tests/run sets the environment for the presets. In a plain build, ctest does what its quick run does.
+set(test_environment ETCD_RESCUE_LOOPBACK_ONLY=$<TARGET_FILE:loopback-only>)
+if(RESCUE_SANITIZE OR RESCUE_MODEL_CHECKS)
+  execute_process(COMMAND unshare --mount true RESULT_VARIABLE may_lack_namespaces ERROR_QUIET)
+else()
+  set(is_plain_build ON)
+  set(may_lack_namespaces ON)
+  file(STRINGS ${PROJECT_SOURCE_DIR}/tests/run seed REGEX "^seed=")
+  string(REPLACE seed ETCD_RESCUE_SEED seed ${seed})
+  list(APPEND test_environment ETCD_RESCUE_SAMPLE=ON ${seed})
+endif()
+
 # add_labeled_test(NAME LABEL COMMAND...): every unit test has the label "unit". If the quick run
 # takes only a sample of it, a second test with the label "exhaustive" runs that part in full.
 function(add_labeled_test name label)
+  if(is_plain_build AND label STREQUAL exhaustive)
+    return()
+  endif()
   add_test(NAME ${name} COMMAND ${ARGN})
-  set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT 1500 SKIP_RETURN_CODE 77)
+  set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT 1500 SKIP_RETURN_CODE 77
+                       ENVIRONMENT "${test_environment}")
+  # The toolbox searches the machine for etcd's data, and would find what another test has locked.
+  if(may_lack_namespaces AND name MATCHES "^toolbox/")
+    set_tests_properties(${name} PROPERTIES RUN_SERIAL ON)
+  endif()
   if(label STREQUAL exhaustive)
     set_tests_properties(${name} PROPERTIES RESOURCE_GROUPS processor:1)
   endif()

@@ -25,6 +25,7 @@ jobs:
       image: buildpack-deps:trixie-scm
       options: --privileged
     env:
+      ETCD_RESCUE_REQUIRE_PRIVILEGES: 1
       GIT_CONFIG_COUNT: 1
       GIT_CONFIG_KEY_0: safe.directory
       GIT_CONFIG_VALUE_0: '*'
@@ -34,6 +35,8 @@ jobs:
           fetch-depth: 0  # the release suite writes release notes from the history
           persist-credentials: false
       - run: tests/run --long ${{ matrix.suite }}
+      - if: matrix.suite == 'unit'
+        run: tests/plain-build
       - if: failure()
         uses: actions/upload-artifact@v4
         with:

@@ -3,27 +3,21 @@
 #pragma once
 
 #include <catch2/catch.hpp>
-#include <sstream>
 #include <string>
 
 namespace Catch {
 
 inline unsigned getSeed() { return rngSeed(); }
 
+namespace Generators {
+template <typename T, std::size_t kSize>
+auto from_range(const T (&values)[kSize]) {
+  return from_range(std::begin(values), std::end(values));
+}
+}  // namespace Generators
+
 namespace Matchers {
 inline auto ContainsSubstring(const std::string& text) { return Contains(text); }
 }  // namespace Matchers
 
 }  // namespace Catch
-
-namespace rescue::testing {
-// Defined in main.cc.
-void RecordSkip(const std::string& reason);
-}  // namespace rescue::testing
-
-// This exception ends the test case, and does not count as a failure by itself.
-#define SKIP(reason)                                                       \
-  do {                                                                     \
-    ::rescue::testing::RecordSkip((std::ostringstream() << reason).str()); \
-    throw Catch::TestFailureException();                                   \
-  } while (false)

@@ -3,15 +3,18 @@
 
 #include "rescue/common/base/base.h"
 #include "tests/support/fixtures.h"
+#include "tests/support/skip.h"
 
 namespace rescue::testing {
 
 // Its state, as that of a real one, outlives a power cycle; the process ends with the object, and
-// also when the test dies. Throws when swtpm is missing or does not start: a test that needs a TPM
-// must not pass without one.
+// also when the test dies. The test is skipped if swtpm is missing, and fails if it does not start.
 class SoftwareTpm {
  public:
-  SoftwareTpm() { PowerOn(); }
+  SoftwareTpm() {
+    SkipUnlessInstalled("swtpm", "swtpm");
+    PowerOn();
+  }
   ~SoftwareTpm() { PowerOff(); }
   SoftwareTpm(const SoftwareTpm&) = delete;
   SoftwareTpm& operator=(const SoftwareTpm&) = delete;

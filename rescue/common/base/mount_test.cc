@@ -10,14 +10,17 @@
 
 #include "rescue/common/base/mount_table.h"
 #include "tests/support/fixtures.h"
+#include "tests/support/skip.h"
 
 namespace rescue {
 namespace {
 
 // Keeps the test's mounts away from the machine, even if the test fails.
 void EnterPrivateMountNamespace() {
-  REQUIRE(::unshare(CLONE_NEWNS) == 0);
-  REQUIRE(::mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0);
+  if (::unshare(CLONE_NEWNS) != 0 ||
+      ::mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0) {
+    testing::SkipForLackOfPrivileges("mounts are not permitted here");
+  }
 }
 
 bool IsListedAsMounted(const std::string& target) {

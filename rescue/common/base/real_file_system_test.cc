@@ -12,6 +12,7 @@
 #include <filesystem>
 
 #include "tests/support/fixtures.h"
+#include "tests/support/skip.h"
 
 namespace rescue {
 namespace {
@@ -166,7 +167,7 @@ TEST_CASE("Extended attributes are set, changed and taken away") {
   attributes.xattrs["user.b"] = ToBytes(AsBytes("2"));
   if (const auto set = files.SetAttributes("f", attributes); !set) {
     CHECK(::setxattr((root.directory.path() / "f").c_str(), "user.a", "1", 1, 0) != 0);
-    SKIP("this temporary directory has no user attributes: " << set.error().message);
+    testing::Skip("this temporary directory has no user attributes: " + set.error().message);
   }
   CHECK(files.Stat("f")->attributes == attributes);
   attributes.xattrs.erase("user.a");

@@ -114,7 +114,8 @@ TEST_CASE("A secret's memory is locked, and says when it is not") {
   if (child == 0) {
     const rlimit none{0, 0};
     // Root may lock beyond the limit.
-    const bool limited = ::setrlimit(RLIMIT_MEMLOCK, &none) == 0 && ::setuid(65534) == 0;
+    const bool limited =
+        ::setrlimit(RLIMIT_MEMLOCK, &none) == 0 && (::geteuid() != 0 || ::setuid(65534) == 0);
     const SecretBytes unlocked(1);
     ::_exit(limited && !SecretBytes::AllLocked() ? 0 : 1);
   }

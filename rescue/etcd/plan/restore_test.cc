@@ -4,6 +4,7 @@
 #include <catch2/generators/catch_generators_range.hpp>
 
 #include "rescue/common/base/real_file_system.h"
+#include "rescue/common/base/whole_file.h"
 #include "rescue/common/edit/executor.h"
 #include "rescue/common/edit/overlay.h"
 #include "rescue/etcd/inspect/findings.h"
@@ -348,7 +349,7 @@ TEST_CASE("AThousandOldSnapsDoNotMakeAThousandSteps") {
   const Survivor survivor("3516-leader");
   for (std::uint64_t i = 1; i <= 1000; ++i) {
     const std::string path = JoinPath(kSnapDirectory, raftlog::FormatSnapName({1, i}));
-    REQUIRE(survivor.files->CreateFile(path, {}));
+    REQUIRE(survivor.files->CreateFile(path, OwnAttributes(0600)));
   }
   const auto plan = MakePlan(*survivor.files, survivor.findings, RestoreOptions());
   REQUIRE(plan);

@@ -2,6 +2,7 @@
 
 #include <arpa/inet.h>
 #include <net/if.h>
+#include <netdb.h>
 #include <sched.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
@@ -69,6 +70,23 @@ TEST_CASE("UnitTestsReachNothingButALoopbackWhereverTheyMayLeaveTheNetwork") {
     card.ifr_ifindex = index;
   }
   CHECK((refused == 0 ? is_alone : refused == EPERM));
+}
+
+// There is no socket, so a call that the guard lets through fails with EBADF and sends nothing.
+TEST_CASE("UnitTestsAreConfinedToLoopbackWithoutANamespaceToo") {
+  const auto error_of = [](const char* host, const char* port) {
+    addrinfo* found = nullptr;
+    REQUIRE(::getaddrinfo(host, port, nullptr, &found) == 0);
+    const std::unique_ptr<addrinfo, void (*)(addrinfo*)> address(found, ::freeaddrinfo);
+    return ::connect(UniqueFd().get(), found->ai_addr, found->ai_addrlen) == 0 ? 0 : errno;
+  };
+  for (const char* host : {"192.0.2.1", "2001:db8::1", "::ffff:192.0.2.1"}) {
+    CHECK(error_of(host, "2380") == ENETUNREACH);
+  }
+  for (const char* host : {"127.0.0.11", "::1", "::ffff:127.0.0.1", "localhost"}) {
+    CHECK(error_of(host, "2380") == EBADF);
+    CHECK(error_of(host, "53") == ENETUNREACH);
+  }
 }
 
 TEST_CASE("AnIpv4AddressIsTheSameWithinIpv6") {

@@ -9,6 +9,7 @@
 
 #include "rescue/common/base/unique_fd.h"
 #include "rescue/programs/shared/output.h"
+#include "tests/support/skip.h"
 
 namespace rescue::cli {
 namespace {
@@ -68,7 +69,9 @@ TEST_CASE("AGuardedProcessLeavesNoCore") {
 }
 
 TEST_CASE("AnotherProcessOfTheSameUserCannotLookIntoAGuardedOne") {
-  if (::getuid() != 0) SKIP("only root can start two processes of another user");
+  if (::getuid() != 0) {
+    rescue::testing::SkipForLackOfPrivileges("only root can start two processes of another user");
+  }
   CHECK(CanLookInto([] {}));
   CHECK_FALSE(CanLookInto(GuardSecrets));
 }

@@ -8,8 +8,7 @@ set(documents ${PROJECT_BINARY_DIR}/documents)
 set(make_documents ${PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/make-documents $<TARGET_FILE:etcd-rescue> ${documents})
 install(TARGETS etcd-rescue RUNTIME DESTINATION bin)
 
-# Debian's own Python: that one has jsonschema (python3-jsonschema).
-set(python /usr/bin/python3 ${PROJECT_SOURCE_DIR}/tests/lib/etcdlab/network.py /usr/bin/python3)
+set(python ${PYTHON} ${PROJECT_SOURCE_DIR}/tests/lib/etcdlab/network.py ${PYTHON})
 set(program $<TARGET_FILE:etcd-rescue>)
 set(output_schema "toolbox: what --json prints is in the schema")
 set(check_output ${python} ${PROJECT_SOURCE_DIR}/rescue/repair/session/output_schema_test.py ${program})
@@ -25,6 +24,8 @@ if(RESCUE_TESTS)
                    ${python} ${PROJECT_SOURCE_DIR}/tests/checks/docs/pages_test.py ${program})
   add_labeled_test("toolbox: the build enforces the rules of the groups" unit
                    ${python} ${PROJECT_SOURCE_DIR}/tests/checks/structure/rules_test.py ${program} ${CMAKE_READELF})
+  add_labeled_test("toolbox: the lists for auditors are complete" unit
+                   ${PYTHON} ${PROJECT_SOURCE_DIR}/tests/checks/structure/auditors_test.py)
   add_labeled_test("toolbox: the README's installation steps work" unit
                    ${python} ${PROJECT_SOURCE_DIR}/tests/suites/release/install_test.py)
   set(job_schema "toolbox: the job's schema and run --check say the same")
@@ -35,7 +36,8 @@ if(RESCUE_TESTS)
   # These start the program hundreds of times, and each search for leaks at its end takes as long as a whole inspection.
   set_tests_properties(${job_schema} ${output_schema} ${released}
                        PROPERTIES ENVIRONMENT_MODIFICATION "ASAN_OPTIONS=path_list_append:detect_leaks=0")
-elseif(NOT CMAKE_CROSSCOMPILING)
+endif()
+if(NOT RESCUE_SANITIZE AND NOT CMAKE_CROSSCOMPILING)
   add_custom_command(TARGET etcd-rescue POST_BUILD COMMAND ${make_documents} VERBATIM)
   install(FILES ${documents}/etcd-rescue.8 DESTINATION share/man/man8)
   install(FILES ${PROJECT_SOURCE_DIR}/tui/etcd-rescue-wizard.1 DESTINATION share/man/man1)

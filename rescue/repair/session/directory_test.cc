@@ -18,6 +18,7 @@
 #include "tests/support/fault_file_system.h"
 #include "tests/support/fixtures.h"
 #include "tests/support/sample.h"
+#include "tests/support/skip.h"
 
 namespace rescue::session {
 namespace {
@@ -58,7 +59,8 @@ TEST_CASE("AnAddressThatTheMemberListHasForgottenIsReadFromTheLog") {
   Outcome planned;
   REQUIRE(Run(request, silent, planned));
   CHECK(planned.plan->survivor.peer_urls == std::vector<std::string>{"http://10.1.1.1:2380"});
-  CHECK(fmt::to_string(fmt::join(planned.plan->warnings, "\n")).contains("as recorded in the WAL"));
+  CHECK(fmt::format("{}", fmt::join(planned.plan->warnings, "\n"))
+            .contains("as recorded in the WAL"));
 }
 
 TEST_CASE("AnAlarmThatOnlyTheLogHasIsLeftToDo") {
@@ -169,6 +171,7 @@ TEST_CASE("UndoTakesAwayOnlyWhatApplyMade") {
 
 // So that etcd's own user can go on, with root's rescue, too.
 TEST_CASE("WhatIsKeptBesideTheDataBelongsToWhoeverTheDataBelongsTo") {
+  if (::geteuid() != 0) rescue::testing::SkipForLackOfPrivileges("only root can set owners");
   const Unpacked unpacked("3530-learner");
   REQUIRE(::chown(unpacked.data().c_str(), 1234, 1235) == 0);
   REQUIRE(RunOn(unpacked, kApply));

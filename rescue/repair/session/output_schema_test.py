@@ -9,12 +9,12 @@ import subprocess
 import sys
 import tempfile
 
-import jsonschema
-
 REPOSITORY = os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "..", "..")
 sys.path.insert(0, os.path.join(REPOSITORY, "tests", "lib"))
 
-from etcdlab import sample  # noqa: E402
+from etcdlab import requirements, sample  # noqa: E402
+
+jsonschema = requirements.module("jsonschema")
 
 NEW = ["--name", "cp-0", "--peer-url", "http://127.0.0.1:2380"]
 COMMANDS = [

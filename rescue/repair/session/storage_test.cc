@@ -16,6 +16,7 @@
 #include "rescue/repair/session/pipeline.h"
 #include "rescue/repair/session/survivor_damage_testing.h"
 #include "tests/support/sample.h"
+#include "tests/support/skip.h"
 
 namespace rescue::session {
 namespace {
@@ -387,12 +388,20 @@ void SetXattr(const fs::path& path, const char* name, const std::string& value) 
   REQUIRE(::setxattr(path.c_str(), name, value.data(), value.size(), 0) == 0);
 }
 
+// Root in a container may set owners, but not labels.
+bool MaySetOwnersAndLabels() {
+  const rescue::testing::TemporaryDirectory directory;
+  constexpr std::string_view kLabel = "system_u:object_r:etcd_t:s0";
+  return ::geteuid() == 0 && ::setxattr(directory.path().c_str(), "security.selinux", kLabel.data(),
+                                        kLabel.size(), 0) == 0;
+}
+
 // Every kind of file gets its own look, so that a mix-up shows.
 void Dress(const fs::path& data) {
   for (const auto& entry : fs::recursive_directory_iterator(data)) {
     const auto& path = entry.path();
     const std::string kind = entry.is_directory() ? "directory" : path.extension().string();
-    if (::geteuid() == 0) {
+    if (MaySetOwnersAndLabels()) {
       REQUIRE(::lchown(path.c_str(), kOwner, kGroup) == 0);
       SetXattr(path, "security.selinux", "system_u:object_r:etcd" + kind + "_t:s0");
     }
@@ -427,7 +436,7 @@ TEST_CASE("NewFilesLookLikeThoseThatTheyReplace", "[exhaustive]") {
     const auto& attributes = status.attributes;
     CHECK(attributes.mode == (directory ? 02710U : kind == ".snap" ? 0604U : 0660U));
     CHECK(AsText(attributes.xattrs.at("user.kind")) == kind);
-    if (::geteuid() != 0) continue;
+    if (!MaySetOwnersAndLabels()) continue;
     CHECK(attributes.uid == kOwner);
     CHECK(attributes.gid == kGroup);
     CHECK(AsText(attributes.xattrs.at("security.selinux")) ==
@@ -436,7 +445,9 @@ TEST_CASE("NewFilesLookLikeThoseThatTheyReplace", "[exhaustive]") {
   CHECK((strategy == kForce || made >= 4));
   MustRun(survivor, kUndo, strategy);
   CHECK(survivor.All() == before);
-  if (::geteuid() != 0) SKIP("only root can set owners and SELinux labels");
+  if (!MaySetOwnersAndLabels()) {
+    rescue::testing::SkipForLackOfPrivileges("setting owners and SELinux labels is not permitted");
+  }
 }
 
 }  // namespace

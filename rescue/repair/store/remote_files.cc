@@ -3,6 +3,8 @@
 #include <fcntl.h>
 #include <sys/wait.h>
 
+#include <mutex>
+
 #include "rescue/common/base/unique_fd.h"
 #include "rescue/repair/store/pipe_protocol.h"
 #include "rescue/repair/store/read_json.h"

@@ -12,7 +12,11 @@ import subprocess
 import sys
 import tempfile
 
-import jsonschema
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "..", "..", "tests", "lib"))
+
+from etcdlab import requirements  # noqa: E402
+
+jsonschema = requirements.module("jsonschema")
 
 RESCUE = {"version": 1, "consent": {"luks-uuid": "78587c41-ed99-4337-8022-dc28be882f72"}}
 SEAL = {"version": 1, "seal": {"to": "nv"}}

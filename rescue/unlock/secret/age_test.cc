@@ -47,6 +47,7 @@ TEST_CASE("WhatAgeEncryptsIsDecryptedWithAndWithoutArmor") {
 }
 
 TEST_CASE("OtherRecipientsOfTheSameFileAreSkipped") {
+  rescue::testing::SkipUnlessInstalled("age", "age");
   const std::string ssh =
       "'ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIFhmZmZmZmZmZmZmZmZmZmZmZmZmZmZmZmZmZmZmZmZm'";
   CHECK(Decrypted(RunAge(fmt::format("age -a -r {} -r {} -r {}", FixedIdentity(1).recipient(), ssh,

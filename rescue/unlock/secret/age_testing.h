@@ -6,6 +6,7 @@
 
 #include "rescue/unlock/secret/age.h"
 #include "tests/support/fixtures.h"
+#include "tests/support/skip.h"
 
 namespace rescue::secret::testing {
 
@@ -18,6 +19,7 @@ inline AgeIdentity FixedIdentity(unsigned char byte = 0x42) {
 
 // `command` is that of age, without a file.
 inline std::string RunAge(const std::string& command, std::string_view plain) {
+  rescue::testing::SkipUnlessInstalled("age", "age");
   const rescue::testing::TemporaryDirectory directory;
   const auto in = directory.path() / "plain";
   const auto out = directory.path() / "encrypted";

@@ -48,7 +48,7 @@ class Groups(Case):
                 text += "forbid_group(programs live)\n"
             (directory / "CMakeLists.txt").write_text(text)
         (self.root / "rescue/etcd/code.cc").write_text(etcd_source)
-        configured = run("cmake", "-G", "Ninja", "-S", self.root, "-B", self.root / "build")
+        configured = run("cmake", "-G", "Ninja" if shutil.which("ninja") else "Unix Makefiles", "-S", self.root, "-B", self.root / "build")
         return configured if configured[0] != 0 else run("cmake", "--build", self.root / "build")
 
     def test_a_sound_project_builds(self):

@@ -22,7 +22,7 @@ from pathlib import Path
 REPOSITORY = Path(__file__).resolve().parents[3]
 sys.path.insert(0, str(REPOSITORY / "tests/lib"))
 
-from etcdlab import check  # noqa: E402
+from etcdlab import check, requirements  # noqa: E402
 
 MACHINES = ("x86_64", "aarch64")
 PACK = """set -euo pipefail
@@ -134,6 +134,7 @@ def check_machine(node, release, address, other_address):
 
 
 def main():
+    requirements.programs("curl", "minisign")
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--release", type=Path, metavar="DIR")
     options = parser.parse_args()
