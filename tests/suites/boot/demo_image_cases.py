@@ -12,7 +12,7 @@ from etcdlab.tier import REPOSITORY
 sys.path.append(os.path.join(REPOSITORY, "tests/suites/terminal"))
 
 import demo_cases  # noqa: E402
-from cases import digest  # noqa: E402
+from cases import BOOT_PATIENCE, digest  # noqa: E402
 
 
 def check_kept_files(directory, output):
@@ -41,7 +41,11 @@ def the_demonstration_passes(_bench):
 
 
 def the_demonstration_passes_with_the_wizard(bench):
-    return demo_cases.play_wizard(bench, [], demo_cases.rescue_and_leave, 0, "rescued: ")
+    def operate(screen):
+        screen.wait("Which disks", patience=BOOT_PATIENCE)
+        demo_cases.rescue_and_leave(screen)
+
+    return demo_cases.play_wizard(bench, [], operate, 0, "rescued: ")
 
 
 GROUPS = [
