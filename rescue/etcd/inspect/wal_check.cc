@@ -51,6 +51,34 @@ std::size_t CountCertainRecords(const Operation& operation) {
   return fewest == SIZE_MAX ? 1 : fewest;
 }
 
+// --force-new-cluster replaces the entries above the recorded commit index, even applied ones, with
+// membership changes, and then starts a new term. Returns the last entry between `older` and `newer`
+// that may be such a change, or 0.
+std::uint64_t FindForcedChange(const raftlog::Log& log, std::uint64_t older, std::uint64_t newer) {
+  for (std::uint64_t index = newer; index > older + 1; --index) {
+    const raftlog::EntryRef* const entry = log.Find(index - 1);
+    const raftlog::EntryRef* const next = log.Find(index);
+    if (entry == nullptr || next == nullptr) break;
+    if (entry->type == raftlog::EntryType::kConfChange && next->term > entry->term) {
+      return entry->index;
+    }
+  }
+  return 0;
+}
+
+// Returns the last forced change whose replaced writes the compaction may have covered, or 0.
+std::uint64_t FindCompactedForcedChange(std::span<const WalRequest> window,
+                                        std::span<const RevisionRecords> revisions,
+                                        const RevisionContext& context) {
+  if (window.empty()) return 0;
+  std::uint64_t newer = context.log.last_index();
+  for (const RevisionRecords& revision : revisions) {
+    if (revision.main < context.compacted) break;
+    if (revision.writer) newer = window[*revision.writer].entry.index;
+  }
+  return FindForcedChange(context.log, window.back().entry.index, newer);
+}
+
 class MismatchFinder {
  public:
   MismatchFinder(std::span<const WalRequest> window, std::span<const RevisionRecords> revisions,
@@ -58,6 +86,7 @@ class MismatchFinder {
       : window_(window),
         revisions_(revisions),
         context_(context),
+        forced_at_(FindCompactedForcedChange(window, revisions, context)),
         certain_(context.may_reject ? 0 : CountUnderCurrentRules(window, context.rescued_at)) {}
 
   std::vector<Mismatch> Run() {
@@ -90,11 +119,15 @@ class MismatchFinder {
         neighbours, [](const RevisionRecords& it) { return it.writer.has_value(); });
     const std::size_t end =
         below != neighbours.end() ? *below->writer : std::min(next_ + 1, window_.size());
+    const bool follows_writer =
+        !older.empty() && older.front().writer && older.front().main + 1 == revision.main;
     for (std::size_t at = next_; at < end; ++at) {
       const WalRequest& it = window_[at];
       const bool had_to_write = at < certain_ && IsUnconditionalPut(it.request);
       if (it.entry.index <= context_.rescued_at || (matched < 2 && !had_to_write)) continue;
       if (!IsNearMiss(it.request, revision)) continue;
+      // The request may have been rejected, or its own revision may have been compacted.
+      if ((!had_to_write || !follows_writer) && MayLackWriterAfter(at)) continue;
       found_.push_back(
           {1, fmt::format("the value at revision {} differs from the write in WAL entry {}",
                           revision.main, it.entry.index)});
@@ -104,11 +137,16 @@ class MismatchFinder {
     const bool is_between_anchors =
         i > 0 && revisions_[i - 1].is_anchor && !older.empty() && older.front().is_anchor;
     if (!is_between_anchors || window_[end].entry.index <= context_.rescued_at) return;
-    // --force-new-cluster may have replaced the writer with a membership change.
-    const raftlog::EntryRef* const next = context_.log.Find(window_[end].entry.index + 1);
-    if (next == nullptr || next->type != raftlog::EntryType::kConfChange) {
-      found_.push_back({1, fmt::format("no WAL entry has written revision {}", revision.main)});
-    }
+    if (MayLackWriterAfter(end)) return;
+    found_.push_back({1, fmt::format("no WAL entry has written revision {}", revision.main)});
+  }
+
+  // Returns true if the WAL may have lost an applied request between the one at `position` and the
+  // writer of the next newer revision.
+  bool MayLackWriterAfter(std::size_t position) const {
+    const std::uint64_t newer =
+        next_ == 0 ? context_.log.last_index() : window_[next_ - 1].entry.index;
+    return FindForcedChange(context_.log, window_[position].entry.index, newer) != 0;
   }
 
   // The matched writer may be a rejected transaction that repeats an earlier put among others.
@@ -138,8 +176,8 @@ class MismatchFinder {
     std::uint64_t puts = 0;
     for (; older.writer && next_ < *older.writer; ++next_) {
       const KeyRequest& request = window_[next_].request;
-      if (next_ < certain_ && IsUnconditionalPut(request) &&
-          !later_.Contains(request.operation.key)) {
+      if (next_ < certain_ && window_[next_].entry.index > forced_at_ &&
+          IsUnconditionalPut(request) && !later_.Contains(request.operation.key)) {
         ++puts;
       }
       later_.Add(request);
@@ -153,6 +191,8 @@ class MismatchFinder {
   std::span<const WalRequest> window_;
   std::span<const RevisionRecords> revisions_;
   RevisionContext context_;
+  // A write that the WAL has lost may have superseded any put before this entry.
+  std::uint64_t forced_at_;
   std::size_t certain_;   // etcd accepted every unconditional put among this many newest requests
   std::size_t next_ = 0;  // the newest request that is not in `later_`
   TouchedKeys later_;

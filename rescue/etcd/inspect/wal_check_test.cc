@@ -1,0 +1,124 @@
+#include "rescue/etcd/inspect/wal_check.h"
+
+#include <catch2/catch_test_macros.hpp>
+
+#include "rescue/common/base/proto.h"
+#include "rescue/etcd/mvcc/history_testing.h"
+#include "tests/support/fixtures.h"
+#include "tests/support/memory_file_system.h"
+
+namespace rescue::etcd::wal_check_test {
+namespace {
+
+// A WAL and a database that are written side by side.
+class WalAndDatabase {
+ public:
+  void Put(const std::string& key, const std::string& value) {
+    PutInWal(key, value);
+    PutInDatabase(key, value);
+  }
+
+  void PutSeveral(const std::string& prefix) {
+    for (const char* name : {"a", "b", "c"}) Put(prefix + name, "value");
+  }
+
+  void PutInDatabase(const std::string& key, const std::string& value) { history_.Put(key, value); }
+
+  void PutInWal(const std::string& key, const std::string& value) {
+    std::string put;
+    ProtoWriter fields(put);
+    fields.add_bytes(1, key);
+    fields.add_bytes(2, value);
+    std::string request;
+    ProtoWriter(request).add_bytes(kPutField, put);
+    AddEntry(raftlog::EntryType::kNormal);
+    WalRequest& logged = *window_.emplace(window_.begin());
+    logged.entry.index = log_.last_index();
+    logged.entry.data = ToBytes(AsBytes(request));
+    logged.request = DecodeKeyRequest(logged.entry.data).value();
+  }
+
+  void ChangeMembers() { AddEntry(raftlog::EntryType::kConfChange); }
+
+  void Elect() {
+    ++term_;
+    AddEntry(raftlog::EntryType::kNormal);
+  }
+
+  void ForceNewCluster() {
+    ChangeMembers();
+    ChangeMembers();
+    Elect();
+  }
+
+  // Returns the reason of the first mismatch, or an empty string. Call it only once.
+  std::string CompactAndCheck() {
+    const auto file = rescue::testing::MemoryFile(
+        testing::MakeBackend(history_, {.finished = history_.revision()}).bytes());
+    const auto database = bolt::Database::Open(*file).value();
+    Backend backend;
+    backend.compacted = history_.revision();
+    backend.consistent_index = log_.last_index();
+    const rescue::testing::MemoryFileSystem no_files;
+    Alignment alignment = Align(no_files, raftlog::Log(), database, 0, {100, kMiB}).value();
+    alignment.window = std::move(window_);
+    MatchRevisions(alignment.window, alignment.revisions);
+    const auto mismatches = CheckAgainstWal(log_, database, backend, alignment).value();
+    return mismatches.empty() ? "" : mismatches.front().reason;
+  }
+
+ private:
+  void AddEntry(raftlog::EntryType type) {
+    log_.entries.push_back({.term = term_, .index = log_.entries.size() + 1, .type = type});
+  }
+
+  std::uint64_t term_ = 2;
+  raftlog::Log log_;
+  std::vector<WalRequest> window_;
+  testing::History history_;
+};
+
+TEST_CASE("AWriteWhoseEntryWasReplacedByForceIsNotCorruptionAfterACompaction") {
+  WalAndDatabase member;
+  member.PutSeveral("before/");
+  member.Put("heartbeat", "1");
+  SECTION("the previous write was superseded later") {
+    member.PutInDatabase("replaced", "value");
+    member.ForceNewCluster();
+    member.Put("heartbeat", "2");
+  }
+  SECTION("it has superseded an older write") {
+    member.PutInDatabase("before/b", "newer value");
+    member.ForceNewCluster();
+  }
+  SECTION("the previous write has the same key and length") {
+    member.PutInDatabase("heartbeat", "2");
+    member.ForceNewCluster();
+  }
+  member.PutSeveral("after/");
+  CHECK(member.CompactAndCheck().empty());
+}
+
+TEST_CASE("AWriteWithoutAnEntryIsCorruptionUnlessANewClusterWasForcedThere") {
+  WalAndDatabase member;
+  member.PutSeveral("before/");
+  member.PutInDatabase("stray", "value");
+  SECTION("an election") { member.Elect(); }
+  SECTION("an ordinary membership change") { member.ChangeMembers(); }
+  member.PutSeveral("after/");
+  member.ForceNewCluster();
+  CHECK(member.CompactAndCheck() == "no WAL entry has written revision 5");
+}
+
+TEST_CASE("ForcingANewClusterDoesNotHideACorruptValue") {
+  WalAndDatabase member;
+  member.PutSeveral("before/");
+  member.PutInWal("key", "right");
+  member.PutInDatabase("key", "wrong");
+  member.ForceNewCluster();
+  CHECK(member.CompactAndCheck() ==
+        "the value at revision 5 differs from the write in WAL entry 4");
+}
+
+}  // namespace
+}  // namespace rescue::etcd::wal_check_test
