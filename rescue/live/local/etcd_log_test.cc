@@ -5,6 +5,7 @@
 #include <catch2/catch_test_macros.hpp>
 #include <filesystem>
 
+#include "rescue/live/local/logged_urls.h"
 #include "tests/support/fixtures.h"
 
 namespace rescue::live {
@@ -27,6 +28,16 @@ TEST_CASE("TheFatalLineIsFoundInEveryLogFormat") {
   }
   CHECK(ParseEtcdLog({"2026-01-02 03:04:05.678 C | etcdmain: no"}, {})
             .log.last_fatal.ends_with("etcdmain: no"));
+}
+
+TEST_CASE("TheInitialClusterIsFoundInTheLogOfEtcd34") {
+  const std::string used =
+      "2026-01-02 03:04:05.678 I | pkg/flags: recognized and used environment variable ";
+  const std::string text = used + "ETCD_INITIAL_CLUSTER=a=http://a:2380,b=http://b:2380\n" + used +
+                           "ETCD_INITIAL_CLUSTER_STATE=existing\n"
+                           "2026-01-02 03:04:05.679 I | etcdmain: etcd Version: 3.4.23\n";
+  CHECK(FindLoggedCluster(ParseEtcdLog({text}, {})) ==
+        std::vector<std::string>{"http://a:2380", "http://b:2380"});
 }
 
 TEST_CASE("OnlyTheNewestStartCountsUnlessItHasJustBegun") {

@@ -32,9 +32,14 @@ std::vector<std::string> FindLoggedCallers(const EtcdLog& log) {
 std::vector<std::string> FindLoggedCluster(const EtcdLog& log) {
   auto urls = UrlsInLines(log.log.lines, "starting an etcd server", R"("initial-cluster":")");
   // That field is empty if etcd has found a WAL.
-  return urls.empty()
-             ? UrlsInLines(log.log.lines, R"("ETCD_INITIAL_CLUSTER")", R"("variable-value":")")
-             : urls;
+  if (urls.empty()) {
+    urls = UrlsInLines(log.log.lines, R"("ETCD_INITIAL_CLUSTER")", R"("variable-value":")");
+  }
+  // etcd 3.4 logs its environment as plain text.
+  if (urls.empty()) {
+    urls = UrlsInLines(log.log.lines, "used environment variable", " ETCD_INITIAL_CLUSTER=");
+  }
+  return urls;
 }
 
 std::vector<std::string> FindExpectedOwnUrl(const EtcdLog& log) {
