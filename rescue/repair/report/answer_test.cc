@@ -41,6 +41,18 @@ std::string Said(const Outcome& outcome) {
   return fmt::format("{}", fmt::join(ToText(Answer(Command::kApply, outcome)), "\n"));
 }
 
+TEST_CASE("ADatabaseAtItsQuotaNeedsSpaceBeforeAMemberRejoinsEvenWithoutAnAlarm") {
+  Outcome outcome = Applied();
+  outcome.node.emplace().layout.etcd.emplace().quota_backend_bytes = "1048576";
+  auto& meta = testing::EditFindings(outcome).backend->meta;
+  meta.page_size = 4096;
+  meta.high_water_mark = 255;
+  CHECK_THAT(StepsText(outcome), !ContainsSubstring("defrag"));
+  meta.high_water_mark = 256;
+  const std::string steps = StepsText(outcome);
+  CHECK(steps.find("etcdctl defrag") < steps.find("etcd-rescue rejoin"));
+}
+
 TEST_CASE("ADatabaseThatWasFullNeedsSpaceWhetherItsAlarmIsClearedOrNot") {
   Outcome outcome = Applied();
   CHECK(StepsText(outcome).find("defrag") == std::string::npos);

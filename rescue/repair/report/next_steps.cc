@@ -1,5 +1,6 @@
 #include "rescue/repair/report/next_steps.h"
 
+#include "rescue/advice/node/quota.h"
 #include "rescue/advice/procedures/etcdctl_steps.h"
 #include "rescue/advice/procedures/local_steps.h"
 #include "rescue/advice/procedures/replace_member.h"
@@ -129,10 +130,14 @@ Steps RescueOtherEtcd(const Outcome& outcome) {
 
 bool IsFull(const Outcome& outcome) {
   if (outcome.plan->compaction) return false;  // QuotaStep covers a compaction that is not enough.
+  if (outcome.plan->refuses_writes) return true;
   const etcd::Findings* const found = outcome.result();
-  return outcome.plan->refuses_writes ||
-         (found != nullptr && found->backend &&
-          compat::Contains(found->backend->alarms, etcd::AlarmType::kNoSpace, &etcd::Alarm::type));
+  if (found == nullptr || !found->backend) return false;
+  const etcd::Backend& backend = *found->backend;
+  if (compat::Contains(backend.alarms, etcd::AlarmType::kNoSpace, &etcd::Alarm::type)) return true;
+  // Without an alarm, the first write raises one.
+  const auto quota = node::QuotaOf(outcome.node ? &outcome.node->layout : nullptr);
+  return quota && backend.meta.high_water_mark * backend.meta.page_size >= *quota;
 }
 
 bool HadOnlyOneMember(const Outcome& outcome) {

@@ -15,7 +15,8 @@ std::vector<Steps> UpToUnsafeBoot(const Outcome& outcome, std::vector<Steps> ite
 
 // Of a backup that comes from another kind of node than it is restored to; "" of any other.
 std::string OtherOrigin(const node::NodeKind* origin, const node::NodeKind& here);
-// The alarm NOSPACE is set, or is cleared with this plan: what it was set for is still there.
+// Whether the database has reached the node's quota, or has a NOSPACE alarm. Clearing that alarm
+// frees no space.
 bool IsFull(const Outcome& outcome);
 
 // Whether neither the recovered data nor the node's configuration lists another member.

@@ -1,6 +1,5 @@
 #include "rescue/repair/unattended/job_run.h"
 
-#include "rescue/advice/node/quota.h"
 #include "rescue/common/base/json.h"
 #include "rescue/repair/report/answer.h"
 #include "rescue/repair/report/lines.h"
@@ -57,11 +56,7 @@ std::string WhyWritesAreRefused(const Outcome& outcome) {
                        compaction->is_quota_known ? "the quota" : "etcd's default quota",
                        FormatSize(compaction->quota));
   }
-  // Without an alarm, the first write raises one.
-  const auto quota = node::QuotaOf(outcome.node ? &outcome.node->layout : nullptr);
-  const bool exceeds_quota = quota && backend != nullptr &&
-                             backend->meta.high_water_mark * backend->meta.page_size >= *quota;
-  if (!report::IsFull(outcome) && !exceeds_quota) return {};
+  if (!report::IsFull(outcome)) return {};
   return R"(the database has reached its quota (NOSPACE); run the job again with "compact": true)";
 }
 
