@@ -33,6 +33,29 @@ Cause WithStray(const Situation& s, const MemberState& other, Cause cause) {
   return cause;
 }
 
+// The cure on a member that agrees with the majority. Under a NOSPACE alarm, the minority cannot
+// rejoin yet. It must not take part in the compaction either, which would erase its own history.
+Cause WithDivergedMinority(const Situation& s, const Members& same, const Members& different,
+                           Cause cause) {
+  const std::size_t remaining = CountVoters(same) + CountVoters({s.self.member});
+  // A distribution replaces its members itself, and a CORRUPT alarm blocks the compaction.
+  const bool has_cure = compat::Contains(s.commands.rejoin, Action::kRejoin, &Step::action) &&
+                        s.data.alarms.corrupt.empty();
+  if (!s.serves || !s.data.alarms.no_space || !has_cure || 2 * remaining <= s.voters) {
+    cause.steps = DiagnoseOn(different.front());
+    return cause;
+  }
+  cause.note = Say("a diverged member can rejoin only after the others have freed space");
+  cause.steps = Say("stop etcd on " + NamesOf(different), Action::kStop);
+  Append(cause.steps, s.commands.free_quota);
+  for (const raftlog::Member& member : different) {
+    cause.steps.push_back({.command = RescueCommand("rejoin"),
+                           .place = StepPlace::On(NameOf(member)),
+                           .action = Action::kRejoin});
+  }
+  return cause;
+}
+
 // etcd has compared the hashes itself, when it started.
 Detected FailedCorruptionCheck(const Situation& s) {
   if (s.responds() || !s.DiedOf("members-diverged")) return {};
@@ -186,8 +209,7 @@ Detected MembersDiverged(const Situation& s) {
         return HaveSameData(first, s.StateOf(member)).is_yes();
       }));
   if (same.size() + 1 > different.size()) {
-    cause.steps = DiagnoseOn(first.member);
-    return cause;
+    return WithDivergedMinority(s, same, different, std::move(cause));
   }
   const bool is_outvoted = agree > same.size() + 1 && !HaveSameData(s.self, *s.home).is_yes();
   return is_outvoted || (!s.serves && same.empty()) ? WithRejoin(s, std::move(cause))

@@ -120,7 +120,10 @@ causes::Commands MakeCommands(const datadir::Target& target, const causes::Obser
   for (const causes::MemberState& other : observed.others) {
     if (other.reach != causes::Reach::kHasLeader) continue;
     healthy = other.member;
-    if (other.member.id != 0) serving.push_back(other.member);
+    // A diverged member is stopped before the others free space.
+    if (other.member.id != 0 && !causes::HaveSameData(observed.self, other).is_no()) {
+      serving.push_back(other.member);
+    }
     const auto own_entry =
         std::ranges::find(other.members, other.member.peer_urls, &raftlog::Member::peer_urls);
     commands.etcdctl_of_others =
