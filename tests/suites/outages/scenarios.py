@@ -108,6 +108,16 @@ SCENARIOS = {
         "rejoin-wait/gone:others visit:m3 then"),
 }
 
+# Only --long runs these. In CI, unit tests cover the faults that they once showed.
+LONG = {
+    "forced-and-used": Scenario(
+        "Writes and a compaction follow the applied entry that --force-new-cluster has replaced.",
+        "kubeadm 3.4 5 aged quiet deletions learner-added:m1 forced:m3 nospace:m2"),
+    "chart-emptied": Scenario(
+        "Only the plain-text log of etcd 3.4 tells the empty pod where the other members are.",
+        "upgraded-chart 3.4 3 full backup db-missing:m3 gone:m3"),
+}
+
 # These test decisions. CI replays their files in tests/checks/decisions/recordings, and --long runs them.
 RECORDED = {
     "second-cluster-healthy": Scenario(
