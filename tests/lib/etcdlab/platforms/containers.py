@@ -9,7 +9,7 @@ import shlex
 import shutil
 import tempfile
 
-from .. import LabError, Skipped, versions
+from .. import LabError, namespaces, versions
 from ..machines import ENVIRONMENT, make_root, shell, wait_for
 
 LAB = "/run/lab"  # on each machine, for the files that only the simulation needs
@@ -45,7 +45,7 @@ class ControlGroups:
             shell('mkdir "$1"; mount -t cgroup2 cgroup2 "$1"', top)
             self._group = pathlib.Path(tempfile.mkdtemp(prefix="rack-", dir=top / own.strip()))
         except (LabError, OSError) as error:
-            raise Skipped("control groups cannot be created here") from error
+            raise namespaces.lack_of_privileges("control groups cannot be created here") from error
         rack.cleanup.callback(wait_for, 30, self._remove)
 
     def give_to(self, machine):
