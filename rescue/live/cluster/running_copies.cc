@@ -22,6 +22,15 @@ bool AreInSameCluster(const causes::MemberState& a, const causes::MemberState& b
                                      &raftlog::Member::id);
 }
 
+// Such a member is told to rejoin, unless its keys show that it has the better copy.
+bool HasHashOfItsOwn(const causes::Observations& seen) {
+  const auto same_data = [&](const causes::MemberState& other) {
+    return causes::HaveSameData(seen.self, other);
+  };
+  return std::ranges::any_of(seen.others, &Fact::is_no, same_data) &&
+         std::ranges::none_of(seen.others, &Fact::is_yes, same_data);
+}
+
 // Returns the keys on this machine that have to be compared with the member's, or null.
 const etcd::KeyIndex* FindKeysToCompare(const causes::MemberState& other,
                                         observe::Observation& observation) {
@@ -29,7 +38,8 @@ const etcd::KeyIndex* FindKeysToCompare(const causes::MemberState& other,
   if (observation.has_data()) {
     const etcd::Relation relation = causes::Weigh(causes::OwnCopy(seen), other).parting.relation;
     // A corrupt member is replaced in any case, and rejoin compares its keys.
-    const bool is_open = relation == etcd::Relation::kUnknown && !seen.data.corruption.any();
+    const bool is_open = (relation == etcd::Relation::kUnknown || HasHashOfItsOwn(seen)) &&
+                         !seen.data.corruption.any();
     if (is_open || relation == etcd::Relation::kForked) {
       observation.ReadKeys();
       return seen.data.summary.keys.get();
@@ -74,7 +84,7 @@ void CompareWithClusters(const MemberSurvey& survey, observe::Observation& obser
       causes::MemberState& other = seen.others[i];
       if (other.reach != causes::Reach::kHasLeader || other.data || other.cluster_id == 0 ||
           other.is_leader != is_leader || !(is_leader || other.reads.is_yes()) ||
-          (serves && !MayHaveParted(survey.others[i], seen))) {
+          (serves && !MayHaveParted(survey.others[i], seen) && !HasHashOfItsOwn(seen))) {
         continue;
       }
       CompareWithMember(survey.others[i], other, observation);

@@ -14,8 +14,9 @@ namespace rescue::live {
 void AskRevisions(const datadir::Target& target, const MemberSurvey& survey,
                   causes::Observations& seen);
 
-// Sets MemberState::data of the members that have a leader, unless this member serves with them. The
-// keys of both sides are read only if nothing else shows that this member merely lags.
+// Sets MemberState::data of the members that have a leader, unless this member serves with them and
+// is not alone with its hash. The keys of both sides are read only if nothing else shows that this
+// member merely lags.
 void CompareWithClusters(const MemberSurvey& survey, observe::Observation& observation);
 
 // Sets MemberState::revision for one member of a working cluster, if that has a small database. Emptied members may have
