@@ -123,7 +123,7 @@ void CountMembers(const std::vector<Examined>& all, Assessment& assessment) {
     const auto holds_it = [&](std::size_t i) { return IsSameMember(all[i].member, other); };
     if (std::ranges::none_of(assessment.cluster, holds_it)) assessment.unseen.push_back(other);
   }
-  assessment.unseen = causes::SortedByName(std::move(assessment.unseen));
+  assessment.unseen = raftlog::SortedByName(std::move(assessment.unseen));
 }
 
 // The disk that the operator can do most with.
@@ -177,7 +177,7 @@ std::vector<raftlog::Member> UncomparedVoters(const std::vector<Examined>& all,
     };
     return member.is_learner || std::ranges::any_of(assessment.cluster, has_its_wal);
   });
-  return causes::SortedByName(std::move(voters));
+  return raftlog::SortedByName(std::move(voters));
 }
 
 const etcd::OwnPart& WritesOnlyOn(const Assessment& assessment, std::size_t other,

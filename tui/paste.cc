@@ -94,7 +94,8 @@ bool MayShowPasted(const Model& model, const Field& field, std::string_view text
 }
 
 std::string HiddenText(std::string_view value) {
-  return fmt::format("({} characters pasted, not shown)", ToCells(value).size());
+  return fmt::format("({} pasted, not shown)",
+                     Plural(ToCells(value).size(), "# character", "# characters"));
 }
 
 void RefusePaste(Model& model, bool more_may_follow) {

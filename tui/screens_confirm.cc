@@ -87,7 +87,7 @@ void SayChanges(const session::Outcome& outcome, Page& page) {
   const etcd::Plan& plan = *outcome.plan;
   if (!plan.removed.empty()) {
     page.Say(Labelled("Removed",
-                      causes::NamesOf(causes::SortedByName(plan.removed)) +
+                      causes::NamesOf(plan.removed) +
                           ", which must be switched off, and never start with the old data again"));
   }
   if (plan.compaction) page.Say(Labelled("Database", report::DescribeCompaction(*plan.compaction)));

@@ -39,7 +39,8 @@ void KeepOtherDisks(const Model& model, std::vector<Steps>& items) {
 void SayWhatWasRescued(const Model& model, Page& page) {
   const session::Outcome& result = model.result;
   if (!result.plan) return;
-  page.Say(fmt::format("{} was rescued on {}.", causes::NameOf(result.plan->survivor),
+  page.Say(fmt::format("{} was rescued {} {}.", causes::NameOf(result.plan->survivor),
+                       model.chosen().place.is_disk() ? "on" : "in the directory",
                        DescribePlace(model, model.chosen().place)),
            Style::kStrong);
 }

@@ -13,26 +13,23 @@ std::string NodesToStart(const Model& model) {
     const Examined& one = model.examined[i];
     nodes.push_back(WithIdentity(model, causes::NameOf(one.member), one.place));
   }
-  std::ranges::sort(nodes);
-  const std::string last = std::move(nodes.back());
-  nodes.pop_back();
-  return fmt::format("{} and {}", fmt::join(nodes, ", "), last);
+  return JoinWithAnd(raftlog::SortedByName(std::move(nodes), std::identity()));
 }
 
 // A member that stays in the list keeps a new one from being added.
 Steps RemoveMissingMembers(const Model& model) {
-  std::vector<raftlog::Member> missing = causes::SortedByName(model.chosen().others);
+  std::vector<raftlog::Member> missing = raftlog::SortedByName(model.chosen().others);
   std::erase_if(missing, [&](const raftlog::Member& member) {
     return std::ranges::any_of(model.assessment.majority, [&](std::size_t i) {
       return session::IsSameMember(model.examined[i].member, member);
     });
   });
   if (missing.empty()) return {};
-  const bool is_one = missing.size() == 1;
-  return {{.sentence = fmt::format(
-               "if {} {} lost, remove {} from etcd's member list before you add "
-               "a node",
-               causes::NamesOf(missing), is_one ? "is" : "are", is_one ? "it" : "them")}};
+  return {
+      {.sentence = fmt::format("if {} {} lost, remove {} from etcd's member list before you add "
+                               "a node",
+                               causes::NamesOf(missing), Plural(missing.size(), "is", "are"),
+                               Plural(missing.size(), "it", "them"))}};
 }
 
 std::vector<Steps> StepsToQuorum(const Model& model) {
@@ -72,7 +69,8 @@ void SayQuorum(const Model& model, Page& page) {
   }
   if (assessment.diverged.empty()) return;
   page.Say(
-      fmt::format("Never start {} with that data again.", fmt::join(assessment.diverged, " or ")),
+      fmt::format("Never start {} with that data again.",
+                  JoinWithAnd(raftlog::SortedByName(assessment.diverged, std::identity()), " or ")),
       Style::kWarn);
 }
 

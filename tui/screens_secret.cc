@@ -250,7 +250,7 @@ void SayWhySecretIsNeeded(const Model& model, const disk::FoundDisk* other_kind,
     page.Say("The disk key was wiped from memory when the rescue finished. Undo needs it again.");
   } else {
     page.Say(
-        fmt::format("{} {} encrypted.", fmt::join(names, ", "), names.size() > 1 ? "are" : "is"));
+        fmt::format("{} {} encrypted.", JoinWithAnd(names), Plural(names.size(), "is", "are")));
   }
   if (other_kind == nullptr) {
     OfferEncryption(model, "the master secret", "run this on your workstation",
@@ -297,8 +297,9 @@ void AskForPin(const Model& model, Page& page) {
   if (model.step == SecretStep::kPin) {
     page.Say("The secret in the TPM is protected by a PIN.");
     if (model.pin_tries) {
-      page.Say(fmt::format("{} of {} attempts are left before the TPM locks.",
-                           model.pin_tries->left, model.pin_tries->allowed));
+      page.Say(fmt::format("{} of {} {} left before the TPM locks.", model.pin_tries->left,
+                           Plural(model.pin_tries->allowed, "# attempt", "# attempts"),
+                           Plural(model.pin_tries->left, "is", "are")));
     }
     page.view.question = "What is the PIN?";
   } else {

@@ -105,8 +105,8 @@ std::string DescribeQuorum(const Model& model) {
     return fmt::format("Too few members are intact for quorum, and {} has the best data.",
                        causes::NameOf(chosen.member));
   }
-  return fmt::format("Only 1 of {} members is here, and etcd needs {} for quorum.", voters,
-                     voters / 2 + 1);
+  return fmt::format("Only 1 of {} is here, and etcd needs {} for quorum.",
+                     Plural(voters, "# member", "# members"), voters / 2 + 1);
 }
 
 void SayCure(const causes::Cause& cause, Page& page) {
@@ -120,7 +120,7 @@ void SayCure(const causes::Cause& cause, Page& page) {
 
 // A disk here may be a copy, so its member's machine may be running as well as any other.
 std::vector<raftlog::Member> MembersToSwitchOff(const Model& model) {
-  std::vector<raftlog::Member> members = causes::SortedByName(model.chosen().others);
+  std::vector<raftlog::Member> members = raftlog::SortedByName(model.chosen().others);
   std::erase_if(members, [](const raftlog::Member& member) { return member.name.empty(); });
   return members;
 }
@@ -225,7 +225,7 @@ void ShowRepair(const Model& model, Page& page) {
     AddRepair(model, "", page);
   } else {
     page.view.question = fmt::format("{} {} switched off, or lost for good?",
-                                     removed.size() > 1 ? "Are" : "Is", causes::NamesOf(removed));
+                                     Plural(removed.size(), "Is", "Are"), causes::NamesOf(removed));
     AddRepair(model, "Yes: ", page);
     page.Add(Choice{"No, or I am not sure"},
              [](Model& m) { return Open(m, Screen::kOthersMayRun); });

@@ -95,8 +95,9 @@ Detected QuorumLost(const Situation& s) {
                   : fmt::format(
                         "etcd on {} is not running, and would have no quorum if it were started.",
                         s.name),
-          .evidence = fmt::format("{} of {} voting members {} available, and quorum requires {}",
-                                  left, s.voters, left == 1 ? "is" : "are", s.voters / 2 + 1)});
+          .evidence = fmt::format("{} of {} {} available, and quorum requires {}", left,
+                                  Plural(s.voters, "# voting member", "# voting members"),
+                                  Plural(left, "is", "are"), s.voters / 2 + 1)});
 }
 
 Detected PeersUnresolved(const Situation& s) {
@@ -115,7 +116,7 @@ Detected PeersUnresolved(const Situation& s) {
       .severity = s.serves ? Severity::kDegraded : Severity::kOutage,
       .summary = fmt::format("etcd on {} {} cannot resolve the host {} of {}.", s.name,
                              s.serves ? "works, but" : "has no leader, and",
-                             Verb(unresolved, "name", "names"), NamesOf(unresolved)),
+                             Plural(unresolved.size(), "name", "names"), NamesOf(unresolved)),
       .evidence = Printable(unresolved.front().peer_urls.front(), 100) + " does not resolve",
       .steps = Say(fix_names + "; if a name exists only while its member runs, start "
                                "that member")};
@@ -157,8 +158,9 @@ Detected MemberDown(const Situation& s) {
       .severity = Severity::kDegraded,
       .summary = fmt::format("etcd on {} works, but its cluster has lost redundancy: {} {}.",
                              s.name, NameOf(first.member), DescribeAbsence(s, first)),
-      .evidence = fmt::format("{} of {} voting members are available, and quorum requires {}", left,
-                              s.voters, s.voters / 2 + 1),
+      .evidence = fmt::format("{} of {} {} available, and quorum requires {}", left,
+                              Plural(s.voters, "# voting member", "# voting members"),
+                              Plural(left, "is", "are"), s.voters / 2 + 1),
       .steps = DiagnoseOn(first.member)};
   if (first.reach <= Reach::kDown && first.member.id != 0) {
     cause.note = RemovalOf(s, first.member,

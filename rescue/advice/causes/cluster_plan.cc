@@ -247,10 +247,12 @@ class Planner {
 
   void AskForReports(const Members& members) {
     plan_.summary = fmt::format("{} may have better data, and {} no report.", NamesOf(members),
-                                Verb(members, "has", "have"));
+                                Plural(members.size(), "has", "have"));
     Steps steps;
     std::vector<std::string> files;
-    for (const raftlog::Member& member : members) steps.push_back(SaveReportOn(member, files));
+    for (const raftlog::Member& member : raftlog::SortedByName(members)) {
+      steps.push_back(SaveReportOn(member, files));
+    }
     Add("make the missing reports, then compare all of them", std::move(steps));
   }
 
@@ -321,7 +323,7 @@ class Planner {
     const Members members = MembersOf(intact);
     plan_.summary =
         fmt::format("No rescue is needed: {} {} intact, and {} quorum.", NamesOf(members),
-                    Verb(members, "is", "are"), Verb(members, "has", "have"));
+                    Plural(members.size(), "is", "are"), Plural(members.size(), "has", "have"));
     const Nodes outsiders = Outsiders();
     StateLossOfOtherCopies();
     for (const NodeReport* node : intact) plan_.started.push_back(node->data.label);

@@ -123,14 +123,15 @@ Detected RemovedMemberReturned(const Situation& s) {
   }
   const Members& returned = newer.empty() ? unknown : newer;
   if (returned.empty()) return {};
-  Cause cause{.summary = fmt::format("{}, which the rescue of {} has removed, {} back.",
-                                     NamesOf(returned), s.name, Verb(returned, "is", "are")),
-              .evidence = balance};
+  Cause cause{
+      .summary = fmt::format("{}, which the rescue of {} has removed, {} back.", NamesOf(returned),
+                             s.name, Plural(returned.size(), "is", "are")),
+      .evidence = balance};
   if (!newer.empty()) return WithUndo(s, newer, std::move(cause));
   if (s.home != nullptr) return {};
   cause = WithComparison(s, std::move(cause));
   cause.evidence = fmt::format("{} may have newer writes, and undo still works here",
-                               Verb(returned, "it", "they"));
+                               Plural(returned.size(), "it", "they"));
   cause.note =
       Say("if compare has chosen this member already, follow the steps that apply printed");
   return cause;

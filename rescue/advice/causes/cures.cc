@@ -93,10 +93,10 @@ Cause WithApply(const Situation& s, Cause cause) {
   if (cause.note.empty()) {
     cause.note =
         Say(fmt::format("if {} can be started, do that instead; if {} running, check the network",
-                        NamesOf(lost), Verb(lost, "it is", "they are")));
+                        NamesOf(lost), Plural(lost.size(), "it is", "they are")));
   } else if (restores) {
     cause.note.front().sentence += fmt::format("; if {} {} running, check the network",
-                                               NamesOf(lost), Verb(lost, "is", "are"));
+                                               NamesOf(lost), Plural(lost.size(), "is", "are"));
   }
   return cause;
 }
@@ -205,7 +205,7 @@ Step SaveReportOn(const raftlog::Member& member, std::vector<std::string>& files
 std::string AskWhetherOff(const Members& members) {
   const Members named = WithDisks(members);
   if (named.empty()) return {};
-  return fmt::format("{} {} switched off, or lost for good?", Verb(named, "is", "are"),
+  return fmt::format("{} {} switched off, or lost for good?", Plural(named.size(), "is", "are"),
                      NamesOf(named));
 }
 
@@ -272,7 +272,7 @@ Cause WithComparison(const Situation& s, Cause cause) {
   const Members lost = WithDisks(s.unreachable);
   std::string condition = "quorum is";
   if (!lost.empty()) {
-    condition = fmt::format("{} {}", NamesOf(lost), Verb(lost, "is", "are"));
+    condition = fmt::format("{} {}", NamesOf(lost), Plural(lost.size(), "is", "are"));
   } else if (s.home != nullptr && s.WeighAgainst(*s.home).has_more.is_yes()) {
     condition = "their earlier data is";
   } else if (s.serves || s.home != nullptr) {
@@ -283,7 +283,8 @@ Cause WithComparison(const Situation& s, Cause cause) {
                                condition, NamesOf(up)));
   cause.steps.clear();
   std::vector<std::string> files;
-  for (const raftlog::Member& member : Joined({up, WithDisks(s.not_asked)})) {
+  for (const raftlog::Member& member :
+       raftlog::SortedByName(Joined({up, WithDisks(s.not_asked)}))) {
     cause.steps.push_back(SaveReportOn(member, files));
   }
   cause.steps.push_back(
@@ -302,7 +303,8 @@ Cause WithRecovery(const Situation& s, Cause cause) {
   if (!s.silent.empty()) {
     cause.note = Say(fmt::format(
         "a hung member may have newer data; restart etcd on {}, or power {} off if {} lost",
-        NamesOf(s.silent), Verb(s.silent, "it", "them"), Verb(s.silent, "it is", "they are")));
+        NamesOf(s.silent), Plural(s.silent.size(), "it", "them"),
+        Plural(s.silent.size(), "it is", "they are")));
     cause.steps = DiagnoseOn(s.silent.front());
     return cause;
   }

@@ -76,22 +76,21 @@ std::vector<std::string> DescribeSearch(const Situation& s) {
 
 Cause NothingFound(const Situation& s) {
   const std::string target = s.search.copies.empty() ? "DIR" : ShellWord(s.search.copies.back());
-  return {
-      .summary = "No etcd data was found on this machine.",
-      .evidence = s.search.missing.empty()
-                      ? "no process, unit, manifest, container or search of the disk leads to any"
-                      : s.search.missing,
-      .details = DescribeSearch(s),
-      .note = {{.sentence =
-                    s.search.copies.empty() ? "if it is in an unusual place" : "to examine a copy",
-                .command = RescueCommand("diagnose", target),
-                .action = Action::kDiagnose,
-                .is_one_line = true}},
-      .question = "is the data of all members lost?",
-      .if_yes = ApplySteps(s),
-      .steps = {{.command = RescueCommand("diagnose"),
-                 .place = StepPlace::Other("on another member, if there is one"),
-                 .action = Action::kDiagnose}}};
+  return {.summary = "No etcd data was found on this machine.",
+          .evidence = s.search.missing.empty()
+                          ? "searched processes, systemd units, manifests, containers and the disk"
+                          : s.search.missing,
+          .details = DescribeSearch(s),
+          .note = {{.sentence = s.search.copies.empty() ? "if it is in an unusual place"
+                                                        : "to examine a copy",
+                    .command = RescueCommand("diagnose", target),
+                    .action = Action::kDiagnose,
+                    .is_one_line = true}},
+          .question = "is the data of all members lost?",
+          .if_yes = ApplySteps(s),
+          .steps = {{.command = RescueCommand("diagnose"),
+                     .place = StepPlace::Other("on another member, if there is one"),
+                     .action = Action::kDiagnose}}};
 }
 
 }  // namespace
@@ -157,7 +156,12 @@ Detected WalCorrupt(const Situation& s) {
             .details = {
                 "this happens if a snapshot is copied to member/snap/db instead of restored"}});
   }
-  if (found.is_wal_older) return Corrupt(s, found.wal, "its WAL is older than its database");
+  if (found.is_wal_older && !found.wal.empty()) {
+    return WithRepair(s, {.summary = fmt::format(
+                              "etcd on {} cannot {} safely: its WAL is older than its database.",
+                              s.name, s.serves ? "restart" : "start"),
+                          .evidence = found.wal});
+  }
   return Corrupt(s, found.wal, found.is_wal_missing ? "its WAL is missing" : "its WAL is corrupt");
 }
 
@@ -208,9 +212,10 @@ Detected StaleLearners(const Situation& s) {
   return Cause{
       .severity = fails ? Severity::kOutage : SeverityOfObstacle(s),
       .summary = fails ? fmt::format("{}: {}.", s.Failing(""), what) : BlocksUpgrade(s, what),
-      .evidence = fmt::format("{} {}, but the database still records the learner role; etcd "
-                              "3.6 reads the roles from the database",
-                              NamesOf(learners), Verb(learners, "is a voter", "are voters")),
+      .evidence =
+          fmt::format("{} {}, but the database still records the learner role; etcd "
+                      "3.6 reads the roles from the database",
+                      NamesOf(learners), Plural(learners.size(), "is a voter", "are voters")),
       .steps = Say("run etcd 3.5.26 or a later 3.5 on every member first; those releases correct "
                    "the member records")};
 }

@@ -21,7 +21,8 @@ std::string DescribeCluster(const Situation& situation, std::string_view after_l
   std::vector<std::string> parts;
   const auto add = [&](const Members& members, std::string_view singular, std::string_view plural) {
     if (members.empty()) return;
-    parts.push_back(fmt::format("{} {}", NamesOf(members), Verb(members, singular, plural)));
+    parts.push_back(
+        fmt::format("{} {}", NamesOf(members), Plural(members.size(), singular, plural)));
   };
   add(situation.leading, "is running and has a leader", "are running and have a leader");
   if (!parts.empty()) parts.back() += after_leading;

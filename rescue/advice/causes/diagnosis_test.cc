@@ -272,7 +272,7 @@ TEST_CASE("AMissingFileIsNotCalledCorrupt") {
   CHECK(summary({"", "", "no file", true, false}).ends_with("its database is missing."));
   CHECK(summary({"", "no file", "", false, true}).ends_with("its WAL is missing."));
   CHECK(summary({.database = "", .wal = "entry 9", .behind_snapshot = "", .is_wal_older = true})
-            .ends_with("its WAL is older than its database."));
+            .ends_with("cannot start safely: its WAL is older than its database."));
 }
 
 TEST_CASE("MembersThatWereNotProbedDoNotCountAsLost") {

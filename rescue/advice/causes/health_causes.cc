@@ -134,8 +134,8 @@ Detected Stopped(const Situation& s) {
   if (s.home != nullptr) {
     OfferReplacement(s, "if etcd exits again, replace this member", cause);
   } else if (!s.not_asked.empty()) {
-    cause.question =
-        fmt::format("{} {} lost for good?", Verb(s.not_asked, "is", "are"), NamesOf(s.not_asked));
+    cause.question = fmt::format("{} {} lost for good?", Plural(s.not_asked.size(), "is", "are"),
+                                 NamesOf(s.not_asked));
     cause.if_yes = {OwnCommand(s, Action::kPlan)};
   }
   return cause;

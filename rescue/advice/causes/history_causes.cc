@@ -119,9 +119,10 @@ Detected ClusterSplit(const Situation& s) {
   const bool is_stray = is_left_out || compat::Contains(s.split, s.home->member);
   const MemberState& other = is_stray ? *s.home : s.StateOf(s.split.front());
   const Members& separate = s.split.empty() ? s.leading : s.split;
-  Cause cause{.summary = fmt::format("{} {} as a separate cluster, with the same cluster ID as {}.",
-                                     NamesOf(separate), Verb(separate, "runs", "run"), s.name),
-              .evidence = DescribeList(other.member, other.members)};
+  Cause cause{
+      .summary = fmt::format("{} {} as a separate cluster, with the same cluster ID as {}.",
+                             NamesOf(separate), Plural(separate.size(), "runs", "run"), s.name),
+      .evidence = DescribeList(other.member, other.members)};
   if (!is_stray) return WithStray(s, other, std::move(cause));
   if (!s.split.empty()) {
     cause.summary =

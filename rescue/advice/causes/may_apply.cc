@@ -81,15 +81,16 @@ class RunningMembers {
   std::string Describe() const {
     if (serve()) {
       return fmt::format("the cluster is running: {} {} a leader", NamesOf(serving_),
-                         Verb(serving_, "has", "have"));
+                         Plural(serving_.size(), "has", "have"));
     }
     if (!waiting_.empty()) {
       return fmt::format("{} {} running and may have newer data", NamesOf(waiting_),
-                         Verb(waiting_, "is", "are"));
+                         Plural(waiting_.size(), "is", "are"));
     }
     if (silent_.empty()) return {};
-    return fmt::format("{} {} not respond, and may have newer data", NamesOf(silent_),
-                       Verb(silent_, "accepts connections but does", "accept connections but do"));
+    return fmt::format(
+        "{} {} not respond, and may have newer data", NamesOf(silent_),
+        Plural(silent_.size(), "accepts connections but does", "accept connections but do"));
   }
 
  private:
@@ -163,7 +164,7 @@ Status CheckRunningMembers(const Situation& s, const RunningMembers& running,
 
 std::string DescribeUnknown(const Members& members, const std::set<std::string>& reasons) {
   return fmt::format("{} {} not checked and may still be running: {}", NamesOf(members),
-                     Verb(members, "was", "were"), fmt::join(reasons, "; "));
+                     Plural(members.size(), "was", "were"), fmt::join(reasons, "; "));
 }
 
 ApplyPermit DescribeDoubts(const Situation& s, const RunningMembers& running) {
@@ -171,9 +172,10 @@ ApplyPermit DescribeDoubts(const Situation& s, const RunningMembers& running) {
   permit.not_responding = Joined({s.stopped, s.unreachable});
   permit.question = AskWhetherOff(Joined({s.unreachable, s.not_asked}));
   if (!s.stopped.empty()) {
-    permit.caution = fmt::format(
-        "the {} of {} {} up; unless `compare` chose this member, run diagnose first",
-        Verb(s.stopped, "machine", "machines"), NamesOf(s.stopped), Verb(s.stopped, "is", "are"));
+    permit.caution =
+        fmt::format("the {} of {} {} up; unless `compare` chose this member, run diagnose first",
+                    Plural(s.stopped.size(), "machine", "machines"), NamesOf(s.stopped),
+                    Plural(s.stopped.size(), "is", "are"));
   }
   permit.warning = running.Describe();
   permit.is_member_running = !permit.warning.empty();

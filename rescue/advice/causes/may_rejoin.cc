@@ -158,13 +158,13 @@ Status CheckQuorumWithoutMember(const RejoinFacts& facts) {
     if (!other.member.name.empty()) steps.push_back(DiagnosisOf(other.member));
   }
   if (2 * live > voters) return {};
-  return RefuseRejoin("no-quorum",
-                      fmt::format("without this member, {} of {} voters are up, which is not a "
-                                  "quorum{}",
-                                  live, voters, problems),
-                      "start the other members first. If those members are lost, run `etcd-rescue "
-                      "plan` on the member with the newest data",
-                      std::move(steps));
+  return RefuseRejoin(
+      "no-quorum",
+      fmt::format("without this member, {} of {} {} up, which is not a quorum{}", live,
+                  Plural(voters, "# voter", "# voters"), Plural(live, "is", "are"), problems),
+      "start the other members first. If those members are lost, run `etcd-rescue "
+      "plan` on the member with the newest data",
+      std::move(steps));
 }
 
 // `rejoin` on the leader needs a quorum without it, and so may have to wait for this member.

@@ -11,19 +11,9 @@ std::string NameOf(const raftlog::Member& member) {
 }
 
 std::string NamesOf(const std::vector<raftlog::Member>& members, std::string_view between) {
-  std::string names;
-  for (std::size_t i = 0; i < members.size(); ++i) {
-    if (i > 0) names += i + 1 < members.size() ? ", " : between;
-    names += NameOf(members[i]);
-  }
-  return names.empty() ? "the other members" : names;
-}
-
-std::vector<raftlog::Member> SortedByName(std::vector<raftlog::Member> members) {
-  std::ranges::stable_sort(members, {}, [](const raftlog::Member& member) {
-    return std::pair(member.name.empty(), std::string_view(member.name));
-  });
-  return members;
+  std::vector<std::string> names;
+  std::ranges::transform(raftlog::SortedByName(members), std::back_inserter(names), NameOf);
+  return names.empty() ? "the other members" : JoinWithAnd(names, between);
 }
 
 std::string ClientUrlOf(const raftlog::Member& member) {

@@ -12,11 +12,9 @@ inline bool HasOwnName(const raftlog::Member& member) {
   return !member.name.empty() && member.name != "default";
 }
 std::string NameOf(const raftlog::Member& member);
-// Returns "a, b and c" if `between` is " and ", and "the others" for an empty list.
+// Returns "a, b and c", sorted by name, or "the other members" for an empty list.
 std::string NamesOf(const std::vector<raftlog::Member>& members,
                     std::string_view between = " and ");
-// Members that have no name come last.
-std::vector<raftlog::Member> SortedByName(std::vector<raftlog::Member> members);
 // Returns a client URL of the member that other machines can use, or an empty string.
 std::string ClientUrlOf(const raftlog::Member& member);
 

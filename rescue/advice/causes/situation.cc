@@ -184,10 +184,6 @@ Members Joined(std::initializer_list<Members> lists) {
   return all;
 }
 
-std::string_view Verb(const Members& members, std::string_view singular, std::string_view plural) {
-  return members.size() == 1 ? singular : plural;
-}
-
 std::string Release(unsigned version) {
   return fmt::format("etcd {}.{}", version / 1000, version % 1000);
 }

@@ -80,9 +80,6 @@ struct Situation : Observations {
 // Returns the members of all the lists.
 Members Joined(std::initializer_list<Members> lists);
 
-// Returns `singular` for a list of one member, and otherwise `plural`.
-std::string_view Verb(const Members& members, std::string_view singular, std::string_view plural);
-
 // "etcd 3.5" for 3005.
 std::string Release(unsigned version);
 

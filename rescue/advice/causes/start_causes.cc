@@ -107,9 +107,9 @@ Detected PodNotStarted(const Situation& s) {
   if (s.process.is_running || !s.process.overdue) return {};
   return Cause{
       .summary = fmt::format("kubelet does not start etcd on {}.", s.name),
-      .evidence = fmt::format("etcd's pod is in place, but nothing has happened for {} minutes; "
-                              "kubelet retries after 5",
-                              s.process.overdue->count()),
+      .evidence = fmt::format(
+          "etcd's pod is in place, but nothing has happened for {}; kubelet retries after 5",
+          Plural(s.process.overdue->count(), "# minute", "# minutes")),
       .note = {{.sentence = "if that does not help, kubelet's log has the reason",
                 .command = s.log.command.empty() ? "journalctl -n 50 -u kubelet"
                                                  : s.log.supervisor_command,

@@ -557,8 +557,8 @@ Result<Layout> FindLayout(const FileView& volume, std::string_view named) {
     constexpr std::size_t kShown = 3;
     const auto& looked = search.looked;
     Error error = NoDataDirectory(fmt::format(
-        "{} or {} other usual locations", fmt::join(looked.begin(), looked.begin() + kShown, ", "),
-        looked.size() - kShown));
+        "{} or {}", fmt::join(looked.begin(), looked.begin() + kShown, ", "),
+        Plural(looked.size() - kShown, "# other usual location", "# other usual locations")));
     if (const auto copies = FindCopies(volume); !copies.empty()) {
       error.hint =
           Offer("other etcd data was found, which may be older[; to use it, add <--data-dir> {}]",

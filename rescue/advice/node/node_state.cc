@@ -26,8 +26,8 @@ std::string SaltProblem(const json& state) {
   const auto bytes = salt.is_string() ? ParseBase64(salt.get<std::string>()) : std::nullopt;
   if (!bytes) return "has a measurement salt that is not valid base64";
   if (bytes->size() == kMeasurementSaltBytes) return {};
-  return fmt::format("has a measurement salt of {} bytes instead of {}", bytes->size(),
-                     kMeasurementSaltBytes);
+  return fmt::format("has a measurement salt of {} instead of {}",
+                     Plural(bytes->size(), "# byte", "# bytes"), kMeasurementSaltBytes);
 }
 
 bool IsControlPlane(const std::string& role) {

@@ -188,6 +188,23 @@ std::vector<std::string> Wrapped(std::string_view text, std::size_t width) {
   return lines;
 }
 
+std::string Plural(std::uint64_t count, std::string_view one, std::string_view many) {
+  std::string text(count == 1 ? one : many);
+  if (const std::size_t mark = text.find('#'); mark != std::string::npos) {
+    text.replace(mark, 1, std::to_string(count));
+  }
+  return text;
+}
+
+std::string JoinWithAnd(const std::vector<std::string>& items, std::string_view conjunction) {
+  std::string text;
+  for (std::size_t i = 0; i < items.size(); ++i) {
+    if (i > 0) text += i + 1 == items.size() ? conjunction : ", ";
+    text += items[i];
+  }
+  return text;
+}
+
 std::string FormatSize(std::uint64_t bytes) {
   if (bytes < kKiB) return fmt::format("{} B", bytes);
   static constexpr std::array<std::string_view, 5> kUnits = {"KiB", "MiB", "GiB", "TiB", "PiB"};

@@ -214,11 +214,22 @@ inline constexpr bool kIsOneFile = false;
 #endif
 std::unexpected<Error> NeedsFullProgram(std::string_view what);
 
-// Sizes and durations as people read them.
+// Counts, sizes and durations as people read them.
 
 inline constexpr std::uint64_t kKiB = 1024;
 inline constexpr std::uint64_t kMiB = 1024 * kKiB;
 inline constexpr std::uint64_t kGiB = 1024 * kMiB;
+
+// Returns `one` if `count` is 1, and otherwise `many`, with the count in place of '#':
+// Plural(3, "# entry is", "# entries are") is "3 entries are". Both must be our own text.
+std::string Plural(std::uint64_t count, std::string_view one, std::string_view many);
+inline std::string Plural(std::signed_integral auto count, std::string_view one,
+                          std::string_view many) {
+  return Plural(count < 0 ? 0 : static_cast<std::uint64_t>(count), one, many);
+}
+// "a", "a and b", "a, b and c".
+std::string JoinWithAnd(const std::vector<std::string>& items,
+                        std::string_view conjunction = " and ");
 
 // "0 B", "512 B", "1.5 KiB", "64 MiB": at most one digit after the point.
 std::string FormatSize(std::uint64_t bytes);

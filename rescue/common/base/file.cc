@@ -16,15 +16,15 @@ Result<Bytes> ReadExactly(const ReadableFile& file, std::uint64_t offset, std::u
   // Checked before the allocation: the count may come from a damaged file.
   if (offset > file.size() || count > file.size() - offset) {
     return Fail(ErrorKind::kDataDamaged, "out-of-file",
-                fmt::format("read {} bytes at offset {}: the file has only {} bytes", count, offset,
-                            file.size()));
+                fmt::format("read {} bytes at offset {}: the file has only {}", count, offset,
+                            Plural(file.size(), "# byte", "# bytes")));
   }
   Bytes bytes(static_cast<std::size_t>(count));
   ASSIGN_OR_RETURN(const std::size_t got, file.ReadAt(offset, bytes));
   if (got != bytes.size()) {
-    return Fail(
-        ErrorKind::kOther, "io",
-        fmt::format("read {} bytes at offset {}: short read of {} bytes", count, offset, got));
+    return Fail(ErrorKind::kOther, "io",
+                fmt::format("read {} bytes at offset {}: short read of {}", count, offset,
+                            Plural(got, "# byte", "# bytes")));
   }
   return bytes;
 }

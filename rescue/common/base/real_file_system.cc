@@ -248,9 +248,10 @@ Result<std::string> RealFileSystem::ReadLink(std::string_view path) const {
 }
 
 Result<RealFileSystem::Identity> RealFileSystem::IdentityOf(std::string_view path) const {
-  ASSIGN_OR_RETURN(const UniqueFd fd, OpenPath("stat", root_.get(), path, O_PATH | O_NOFOLLOW));
+  ASSIGN_OR_RETURN(const UniqueFd fd,
+                   OpenPath("cannot access", root_.get(), path, O_PATH | O_NOFOLLOW));
   struct stat st{};
-  if (::fstatat(fd.get(), "", &st, AT_EMPTY_PATH) != 0) return Errno("stat", path);
+  if (::fstatat(fd.get(), "", &st, AT_EMPTY_PATH) != 0) return Errno("cannot access", path);
   return Identity{st.st_dev, st.st_ino};
 }
 
@@ -266,7 +267,7 @@ Result<std::vector<RealFileSystem::Identity>> RealFileSystem::WayTo(std::string_
   }
   while (fd) {
     struct stat st{};
-    if (::fstat(fd.get(), &st) != 0) return Errno("stat", path);
+    if (::fstat(fd.get(), &st) != 0) return Errno("cannot access", path);
     const Identity here{st.st_dev, st.st_ino};
     if (!way.empty() && way.back() == here) return way;  // above the root is the root
     way.push_back(here);
@@ -284,7 +285,7 @@ Result<UniqueFd> RealFileSystem::OpenDescriptor(std::string_view path, int flags
 Result<std::unique_ptr<ReadableFile>> RealFileSystem::Open(std::string_view path) const {
   ASSIGN_OR_RETURN(UniqueFd fd, OpenDescriptor(path, O_RDONLY));
   struct stat st{};
-  if (::fstat(fd.get(), &st) != 0) return Errno("stat", path);
+  if (::fstat(fd.get(), &st) != 0) return Errno("cannot access", path);
   if (!S_ISREG(st.st_mode)) {
     return Fail(ErrorKind::kDataDamaged, "not-a-file",
                 fmt::format("open {}: not a regular file", Printable(path)));
@@ -293,9 +294,9 @@ Result<std::unique_ptr<ReadableFile>> RealFileSystem::Open(std::string_view path
 }
 
 Result<FileStatus> RealFileSystem::Stat(std::string_view path) const {
-  ASSIGN_OR_RETURN(UniqueFd fd, OpenPath("stat", root_.get(), path, O_PATH | O_NOFOLLOW));
+  ASSIGN_OR_RETURN(UniqueFd fd, OpenPath("cannot access", root_.get(), path, O_PATH | O_NOFOLLOW));
   struct stat st{};
-  if (::fstatat(fd.get(), "", &st, AT_EMPTY_PATH) != 0) return Errno("stat", path);
+  if (::fstatat(fd.get(), "", &st, AT_EMPTY_PATH) != 0) return Errno("cannot access", path);
   FileStatus status;
   status.type = TypeOf(st.st_mode);
   if (status.type == FileType::kRegular) status.size = static_cast<std::uint64_t>(st.st_size);
@@ -334,7 +335,7 @@ Result<std::vector<DirectoryEntry>> RealFileSystem::List(std::string_view path) 
       struct stat st{};
       if (::fstatat(fd.get(), name.c_str(), &st, AT_SYMLINK_NOFOLLOW) != 0) {
         if (errno == ENOENT) continue;
-        return Errno("stat", JoinPath(path, name));
+        return Errno("cannot access", JoinPath(path, name));
       }
       mode = st.st_mode;
     }

@@ -5,6 +5,12 @@
 
 namespace rescue {
 
+TEST_CASE("Only a count of one is singular") {
+  CHECK(Plural(0, "# entry is", "# entries are") == "0 entries are");
+  CHECK(Plural(1, "# entry is", "# entries are") == "1 entry is");
+  CHECK(Plural(21U, "another", "the other #") == "the other 21");
+}
+
 TEST_CASE("Sizes are short and never show 1024 of a unit") {
   CHECK(FormatSize(0) == "0 B");
   CHECK(FormatSize(1023) == "1023 B");

@@ -73,9 +73,9 @@ Result<MemberBase> OpenMemberBase(const FileView& files, const std::string& path
 void ExplainMemberBase(const MemberBase& base, RestorePlan& restore) {
   if (restore.carries_log || base.findings.tail.may_write == 0) return;
   restore.plan.AddLastingWarning(
-      fmt::format("only the database of {} is restored, without up to {} writes in its WAL; to "
-                  "keep those writes, recover that member instead",
-                  base.label, base.findings.tail.may_write));
+      fmt::format("only the database of {} is restored, without up to {} in its WAL; to keep "
+                  "everything, recover that member instead",
+                  base.label, Plural(base.findings.tail.may_write, "# write", "# writes")));
 }
 
 }  // namespace rescue::backup

@@ -12,9 +12,11 @@ std::string AgeText(std::int64_t seconds) {
   constexpr std::int64_t kHour = 60 * kMinute;
   constexpr std::int64_t kDay = 24 * kHour;
   if (seconds < 2 * kMinute) return "taken just now";
-  if (seconds < 2 * kHour) return fmt::format("{} minutes old", seconds / kMinute);
-  if (seconds < 2 * kDay) return fmt::format("{} hours old", seconds / kHour);
-  return fmt::format("{} days old", seconds / kDay);
+  if (seconds < 2 * kHour)
+    return fmt::format("{} old", Plural(seconds / kMinute, "# minute", "# minutes"));
+  if (seconds < 2 * kDay)
+    return fmt::format("{} old", Plural(seconds / kHour, "# hour", "# hours"));
+  return fmt::format("{} old", Plural(seconds / kDay, "# day", "# days"));
 }
 
 bool IsDigit(char c) { return std::isdigit(static_cast<unsigned char>(c)) != 0; }

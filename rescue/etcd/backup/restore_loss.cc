@@ -133,10 +133,9 @@ Status ExplainLossByWal(const FileView& data, const etcd::Findings& old,
     return {};
   }
   plan.lost.push_back(fmt::format(
-      "up to {} writes{}: this member is at WAL entry {}, but the backup's database is at entry "
-      "{}{}",
-      plan.loss.writes, plan.loss.unknown ? ", plus any in the corrupt part of the WAL" : "", last,
-      applied, repair));
+      "up to {}{}: this member is at WAL entry {}, but the backup's database is at entry {}{}",
+      Plural(plan.loss.writes, "# write", "# writes"),
+      plan.loss.unknown ? ", plus any in the corrupt part of the WAL" : "", last, applied, repair));
   return {};
 }
 

@@ -115,7 +115,8 @@ std::string DescribeSource(const Source& source) {
   std::string text =
       fmt::format("all keys in {} ({})", source.base_path, FormatSize(source.base_size));
   if (!source.deltas.empty()) {
-    text += fmt::format(" and {} delta snapshots (revisions {} to {})", source.deltas.size(),
+    text += fmt::format(" and {} (revisions {} to {})",
+                        Plural(source.deltas.size(), "# delta snapshot", "# delta snapshots"),
                         source.deltas.front().name.start, source.deltas.back().name.last);
   }
   if (source.reached() != 0) text += fmt::format(", up to revision {}", source.reached());
@@ -151,8 +152,9 @@ Status CarryLog(const FileView& both, const etcd::Findings& findings, bool is_wa
   restore.plan.warnings.insert(
       restore.plan.warnings.begin(),
       fmt::format("this member's database is corrupt or missing, so the backup replaces it; the {} "
-                  "later entries of this member's WAL are replayed on top of the backup",
-                  restore.plan.carried_entries));
+                  "of this member's WAL {} replayed on top of the backup",
+                  Plural(restore.plan.carried_entries, "# later entry", "# later entries"),
+                  Plural(restore.plan.carried_entries, "is", "are")));
   restore.options.bump_revision = restore.plan.revision_after - restore.plan.revision_before;
   restore.options.mark_compacted = restore.plan.lists_again && restore.options.bump() > 0;
   restore.options.name = restore.plan.survivor.name;

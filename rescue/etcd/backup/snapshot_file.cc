@@ -53,8 +53,9 @@ void SetDamaged(SnapshotFile& found, std::string reason) {
 
 std::string Describe(const bolt::CheckReport& check) {
   const auto& first = check.problems.front();
-  return fmt::format("the database has {} corrupt page(s); the first is page {}: {}",
-                     check.problem_count, first.page, first.reason);
+  return fmt::format("the database has {}; the first is page {}: {}",
+                     Plural(check.problem_count, "# corrupt page", "# corrupt pages"), first.page,
+                     first.reason);
 }
 
 Status Walk(const ReadableFile& file, const JudgeOptions& options, SnapshotFile& found) {
@@ -90,8 +91,8 @@ Result<bool> JudgePages(const ReadableFile& file, SnapshotFile& found) {
     SetDamaged(
         found,
         fmt::format(
-            "invalid file size of {} bytes (expected whole pages and an optional SHA-256 checksum)",
-            found.size));
+            "invalid file size of {} (expected whole pages and an optional SHA-256 checksum)",
+            Plural(found.size, "# byte", "# bytes")));
   }
   return false;
 }
@@ -125,6 +126,11 @@ Status ReadRevisions(const ReadableFile& file, SnapshotFile& found) {
 std::string_view Name(Verdict verdict) {
   return WordFor(verdict, {"trailer-matches", "no-trailer", "trailer-zero", "trailer-differs",
                            "truncated", "not-a-backend", "damaged"});
+}
+
+std::string_view Describe(Verdict verdict) {
+  return WordFor(verdict, {"intact", "no corruption found", "cannot be verified", "CORRUPT",
+                           "TRUNCATED", "not an etcd database", "CORRUPT"});
 }
 
 Verdict VerdictOf(const Error& unread) {

@@ -25,6 +25,8 @@ enum class Verdict {
 };
 // "trailer-matches", "no-trailer", ...: stable words.
 std::string_view Name(Verdict verdict);
+// Returns the verdict for people.
+std::string_view Describe(Verdict verdict);
 // Of a file whose pages could not be read for this reason.
 Verdict VerdictOf(const Error& unread);
 // Of one whose pages could: by the digest at its end, and the one that it should be.

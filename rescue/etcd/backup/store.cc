@@ -303,7 +303,8 @@ Result<Store> OnlyStore(Catalogue catalogue) {
     }
     return Fail(
         ErrorKind::kUsage, "no-backup",
-        fmt::format("no backups found ({} other files were ignored)", catalogue.foreign_count),
+        fmt::format("no backups found ({} ignored)",
+                    Plural(catalogue.foreign_count, "# other file was", "# other files were")),
         "specify a snapshot file, or the directory that contains v1/ or v2/");
   }
   std::vector<std::string> prefixes;
@@ -312,8 +313,10 @@ Result<Store> OnlyStore(Catalogue catalogue) {
     prefixes.push_back(store.prefix.empty() ? "the directory itself" : Printable(store.prefix));
   }
   return Fail(ErrorKind::kUsage, "several-stores",
-              fmt::format("found backups of {} different etcd clusters: {}",
-                          catalogue.stores.size(), fmt::join(prefixes, ", ")),
+              fmt::format("found backups of {}: {}",
+                          Plural(catalogue.stores.size(), "# different etcd cluster",
+                                 "# different etcd clusters"),
+                          fmt::join(prefixes, ", ")),
               "specify the directory of one cluster");
 }
 

@@ -308,9 +308,10 @@ class Decoded final : public ByteSource {
                                      stored_position())));
     }
     if (got == 0 && had_input == input_.size() && input_.empty()) {
-      return Fail(Broken("object-truncated", options_.name,
-                         fmt::format("the {} data is truncated after {} bytes",
-                                     Name(options_.compression), stored_position())));
+      return Fail(
+          Broken("object-truncated", options_.name,
+                 fmt::format("the {} data is truncated after {}", Name(options_.compression),
+                             Plural(stored_position(), "# byte", "# bytes"))));
     }
     return {};
   }
@@ -328,9 +329,11 @@ class Decoded final : public ByteSource {
 
   Status ExpectNothingBehind() const {
     if (stored_position() == end_) return {};
-    return Fail(Broken("object-trailing-bytes", options_.name,
-                       fmt::format("the file has {} unexpected bytes after the end of the {} data",
-                                   end_ - stored_position(), Name(options_.compression))));
+    return Fail(Broken(
+        "object-trailing-bytes", options_.name,
+        fmt::format("the file has {} after the end of the {} data",
+                    Plural(end_ - stored_position(), "# unexpected byte", "# unexpected bytes"),
+                    Name(options_.compression))));
   }
 
   // Leaves input_ empty at the end of the file.

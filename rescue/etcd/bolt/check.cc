@@ -11,9 +11,9 @@ Status CheckMemory(const Meta& meta, const CheckOptions& options) {
   if (needed <= options.max_memory) return {};
   return Fail(
       ErrorKind::kRefused, "bolt-too-large",
-      fmt::format(
-          "cannot check the database: its {} pages need {} bytes of memory, but the limit is {}",
-          meta.high_water_mark, needed, options.max_memory),
+      fmt::format("cannot check the database: its {} {} bytes of memory, but the limit is {}",
+                  Plural(meta.high_water_mark, "# page needs", "# pages need"), needed,
+                  options.max_memory),
       "use etcd's own tools for a database of this size");
 }
 

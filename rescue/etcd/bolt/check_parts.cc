@@ -306,9 +306,9 @@ class FreelistVerifier {
     const std::uint64_t count = elsewhere ? reader.Read<ul64>()->Get() : info.count;
     const std::uint64_t first = sizeof(PageHeader) + (elsewhere ? kEntrySize : 0);
     if (count > (info.extent() - first) / kEntrySize) {
-      Problem(page,
-              fmt::format("the freelist claims to list {} pages, which do not fit in its {} bytes",
-                          count, info.extent()));
+      Problem(page, fmt::format("the freelist claims to list {}, which {} not fit in its {} bytes",
+                                Plural(count, "# page", "# pages"), Plural(count, "does", "do"),
+                                info.extent()));
       return {};
     }
     if (const auto marked = MarkEntries(page, at + first, count); !marked) {
@@ -334,9 +334,9 @@ class FreelistVerifier {
       Problem(page, fmt::format("the freelist page has type 0x{:x} instead of 0x{:x}", info.flags,
                                 kFreelistPage));
     } else if (info.overflow >= meta_.high_water_mark - page) {
-      Problem(page, fmt::format(
-                        "the freelist has {} overflow pages, which extend past the last used page",
-                        info.overflow));
+      Problem(page, fmt::format("the freelist has {}, which {} past the last used page",
+                                Plural(info.overflow, "# overflow page", "# overflow pages"),
+                                Plural(info.overflow, "extends", "extend")));
     } else {
       return true;
     }
@@ -391,9 +391,8 @@ class FreelistVerifier {
       if (count++ == 0) first = page;
     }
     if (count > 0) {
-      Problem(first,
-              fmt::format("the page is neither in use nor in the freelist ({} such pages in total)",
-                          count));
+      Problem(first, fmt::format("the page is neither in use nor in the freelist ({} in total)",
+                                 Plural(count, "# such page", "# such pages")));
     }
   }
 

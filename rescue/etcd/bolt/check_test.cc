@@ -290,7 +290,7 @@ TEST_CASE("Inline buckets are checked where they lie") {
   damaged(changed(kHeader + 0, 9), "wrong page ID 9");
   damaged(changed(kHeader + 8, 1), "has invalid type 0x1");
   damaged(changed(kHeader + 10, 100), "claims to have 100 elements");
-  damaged(changed(kHeader + 12, 1), "has 1 overflow pages");
+  damaged(changed(kHeader + 12, 1), "has 1 overflow page,");
   damaged(changed(kHeader + 16, 1), "element 0: unexpected nested bucket");
   damaged(changed(kHeader + 16 + 4, 1), "element 0: extends outside");
   damaged(changed(intact.size() - 57, 'a'), "element 3: key is out of order");
@@ -383,7 +383,7 @@ TEST_CASE("A freelist page that is none is named") {
     CHECK(HasOnly(MustCheck(small.file), ProblemKind::kFreelist, list, words));
   };
   changed([](PageHeader& header) { header.id = 3; }, "wrong page ID 3");
-  changed([](PageHeader& header) { header.overflow = 1; }, "has 1 overflow pages");
+  changed([](PageHeader& header) { header.overflow = 1; }, "has 1 overflow page,");
   changed([](PageHeader& header) { header.count = 511; }, "claims to list 511 pages");
 
   Small huge;

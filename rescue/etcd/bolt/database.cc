@@ -179,10 +179,10 @@ Result<std::optional<Bucket>> Bucket::FindBucket(ByteView name) const {
   ByteReader reader(found->value);
   const auto header = reader.Read<BucketHeader>();
   if (!header) {
-    return InBucket(
-        DamagedPage(fmt::format("the bucket header is truncated to {} bytes", found->value.size()))
-            .error(),
-        inner.path_);
+    return InBucket(DamagedPage(fmt::format("the bucket header is truncated to {}",
+                                            Plural(found->value.size(), "# byte", "# bytes")))
+                        .error(),
+                    inner.path_);
   }
   inner.root_page_ = header->root_page;
   inner.sequence_ = header->sequence;

@@ -96,9 +96,10 @@ Status CheckBounds(const Meta& meta, const ReadableFile& file) {
   if (meta.high_water_mark > pages_in_file) {
     return Fail(
         ErrorKind::kDataDamaged, "bolt-truncated",
-        fmt::format("bbolt file is truncated: meta page {} records {} pages of {} bytes, but the "
-                    "file has only {} pages ({} bytes)",
-                    meta.slot, meta.high_water_mark, meta.page_size, pages_in_file, file.size()),
+        fmt::format("bbolt file is truncated: meta page {} records {} of {} bytes, but the file "
+                    "has only {} ({} bytes)",
+                    meta.slot, Plural(meta.high_water_mark, "# page", "# pages"), meta.page_size,
+                    Plural(pages_in_file, "# page", "# pages"), file.size()),
         "use a complete copy of the file, or restore from a backup");
   }
   const auto inside = [&](std::uint64_t page) { return page >= 2 && page < meta.high_water_mark; };
@@ -183,7 +184,8 @@ Result<ChosenMeta> ChooseMeta(const ReadableFile& file, std::optional<int> force
   }
   if (file.size() < kMetaBytes) {
     return Fail(ErrorKind::kDataDamaged, "bolt-too-short",
-                fmt::format("bbolt file is too short for a meta page ({} bytes)", file.size()),
+                fmt::format("bbolt file is too short for a meta page ({})",
+                            Plural(file.size(), "# byte", "# bytes")),
                 "the file is empty or truncated; restore from a backup");
   }
   ASSIGN_OR_RETURN(const auto metas, ReadMetas(file));

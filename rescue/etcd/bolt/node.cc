@@ -112,11 +112,10 @@ Result<std::uint64_t> CountPages(std::span<const Item> items, std::uint64_t page
   const std::uint64_t size = ImageSize(items);
   if (size <= std::numeric_limits<std::uint32_t>::max()) return (size + page_size - 1) / page_size;
   // Positions have 32 bits. bbolt does not look, and writes a page that cannot be read.
-  return Fail(
-      ErrorKind::kRefused, "bolt-limit",
-      fmt::format("write bbolt page: {} values need {} bytes in total, but the limit is 4 GiB",
-                  items.size(), size),
-      "leave the large values unchanged");
+  return Fail(ErrorKind::kRefused, "bolt-limit",
+              fmt::format("write bbolt page: {} {} bytes in total, but the limit is 4 GiB",
+                          Plural(items.size(), "# value needs", "# values need"), size),
+              "leave the large values unchanged");
 }
 
 std::uint64_t ImageSize(std::span<const Item> items) {

@@ -52,13 +52,15 @@ std::string DescribeDamage(const PageInfo& info, PageDamage damage, std::uint32_
       return fmt::format("the page has invalid type 0x{:x} (expected a branch or leaf page)",
                          info.flags);
     case PageDamage::kExtent:
-      return fmt::format("the page has {} overflow pages, which extend past the last used page",
-                         info.overflow);
+      return fmt::format("the page has {}, which {} past the last used page",
+                         Plural(info.overflow, "# overflow page", "# overflow pages"),
+                         Plural(info.overflow, "extends", "extend"));
     case PageDamage::kEmptyBranch:
       return "the page is a branch page without children";
     case PageDamage::kElementTable:
-      return fmt::format("the page claims to have {} elements, which do not fit in its {} bytes",
-                         info.count, info.extent());
+      return fmt::format("the page claims to have {}, which {} not fit in its {} bytes",
+                         Plural(info.count, "# element", "# elements"),
+                         Plural(info.count, "does", "do"), info.extent());
     case PageDamage::kKeySize:
       return fmt::format("element {}: key is empty or longer than {} bytes", element, kMaxKeySize);
     case PageDamage::kValueSize:
@@ -156,8 +158,8 @@ Status LoadedPage::ReadAndScan(const ReadableFile& file, const Meta& meta, std::
 Result<LoadedPage> LoadedPage::FromImage(std::shared_ptr<const Bytes> image) {
   const auto header = ByteReader(*image).Read<PageHeader>();
   if (!header) {
-    return DamagedPage(
-        fmt::format("inline page: the header is truncated to {} bytes", image->size()));
+    return DamagedPage(fmt::format("inline page: the header is truncated to {}",
+                                   Plural(image->size(), "# byte", "# bytes")));
   }
   LoadedPage loaded;
   loaded.info_ = DecodeHeader(*header, image->size());

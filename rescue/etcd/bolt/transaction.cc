@@ -76,8 +76,8 @@ std::uint64_t EndOf(const PageRun& run) { return run.first + run.count; }
 
 std::unexpected<Error> BadRun(const PageRun& run, std::string_view reason) {
   return Fail(ErrorKind::kRefused, "bolt-free-run",
-              fmt::format("{} pages starting at page {} cannot be reused as free pages: {}",
-                          run.count, run.first, reason),
+              fmt::format("{} starting at page {} cannot be reused as free space: {}",
+                          Plural(run.count, "# page", "# pages"), run.first, reason),
               "run the command again to recheck which pages are free");
 }
 

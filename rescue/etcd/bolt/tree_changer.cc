@@ -63,8 +63,8 @@ Result<Tree> TreeChanger::OpenBucket(const Item& item) const {
   ByteReader reader(item.value);
   const auto header = reader.Read<BucketHeader>();
   if (!header) {
-    return DamagedPage(
-        fmt::format("the bucket header is truncated to {} bytes", item.value.size()));
+    return DamagedPage(fmt::format("the bucket header is truncated to {}",
+                                   Plural(item.value.size(), "# byte", "# bytes")));
   }
   Tree tree;
   tree.sequence = header->sequence;

@@ -326,7 +326,8 @@ class TreeVerifier {
     const auto header = reader.Read<BucketHeader>();
     if (!header) {
       BucketProblem(page, std::move(path),
-                    fmt::format("the bucket header is truncated to {} bytes", value.size()));
+                    fmt::format("the bucket header is truncated to {}",
+                                Plural(value.size(), "# byte", "# bytes")));
       return;
     }
     if (header->root_page != 0) {

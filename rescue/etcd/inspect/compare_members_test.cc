@@ -40,7 +40,7 @@ Copy With(Copy survivor, const std::function<void(Copy&)>& change) {
 }
 
 Copy Damaged(Copy survivor) {
-  survivor.damage = {"backend: 1 problem(s)"};
+  survivor.damage = {"backend-damaged: 1 problem"};
   return survivor;
 }
 
@@ -121,7 +121,7 @@ std::vector<Case> Cases() {
         Voter("B", 2, 2, 899)},
        "AB",
        "A",
-       "B: its Raft log ends 1 entries earlier",
+       "B: its Raft log ends 1 entry earlier",
        "",
        ""},
       {"hard_state_term_alone_does_not_win",
@@ -175,7 +175,7 @@ std::vector<Case> Cases() {
        {Damaged(Voter("A", 1, 2, 900)), Voter("B", 2, 2, 880)},
        "BA",
        "B",
-       "A: it is corrupt: backend: 1 problem(s)",
+       "A: it is corrupt: 1 problem",
        "A is not recommended, but its Raft log ends later (term 2, index 900)",
        ""},
       {"damaged_learner_loses_to_healthy_learner",

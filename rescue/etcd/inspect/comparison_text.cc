@@ -8,6 +8,10 @@
 namespace rescue::etcd {
 namespace {
 
+std::string BothLabels(const Copy& a, const Copy& b) {
+  return JoinWithAnd(raftlog::SortedByName(std::vector{a.label, b.label}, std::identity()));
+}
+
 using Survivors = std::vector<Copy>;
 
 bool LogAhead(const Copy& a, const Copy& b) {
@@ -29,7 +33,8 @@ std::string WhyBehind(const Comparison& comparison, std::size_t after, std::size
       !HasCorruptAlarm(best, comparison.survivors)) {
     return "etcd has raised a CORRUPT alarm for this member";
   }
-  if (!worse.damage.empty() && best.damage.empty()) return "it is corrupt: " + worse.damage.front();
+  if (!worse.damage.empty() && best.damage.empty())
+    return "it is corrupt: " + WithoutCode(worse.damage.front());
   if (worse.repair_loss.value_or(0) > best.repair_loss.value_or(0)) {
     return "its repair would lose more writes";
   }
@@ -37,8 +42,9 @@ std::string WhyBehind(const Comparison& comparison, std::size_t after, std::size
     return fmt::format("its Raft log ends in an older term ({})", LogEnd(worse));
   }
   if (worse.last_index < best.last_index) {
-    return fmt::format("its Raft log ends {} entries earlier ({})",
-                       best.last_index - worse.last_index, LogEnd(worse));
+    return fmt::format("its Raft log ends {} earlier ({})",
+                       Plural(best.last_index - worse.last_index, "# entry", "# entries"),
+                       LogEnd(worse));
   }
   if (worse.learner && !best.learner) return "it has the same Raft log, but is a learner";
   if (worse.commit < best.commit) {
@@ -164,7 +170,7 @@ void WarnAboutRecommended(Comparison& comparison) {
                     best.label, comparison.survivors[*base].label));
   } else if (!best.damage.empty()) {
     comparison.warnings.push_back(fmt::format("{} is corrupt, but no other survivor is better: {}",
-                                              best.label, best.damage.front()));
+                                              best.label, WithoutCode(best.damage.front())));
   }
   if (HasCorruptAlarm(best, comparison.survivors)) {
     comparison.warnings.push_back(fmt::format(
@@ -201,13 +207,13 @@ void WarnAboutPairs(Comparison& comparison) {
       const auto& b = survivors[j];
       if (a.cluster_id == 0 || a.cluster_id != b.cluster_id) continue;
       if (a.member_id == b.member_id) {
-        comparison.warnings.push_back(fmt::format(
-            "{} and {} are the same member: one is a copy of the other", a.label, b.label));
+        comparison.warnings.push_back(
+            fmt::format("{} are the same member: one is a copy of the other", BothLabels(a, b)));
       } else if (a.alone && b.alone) {
         comparison.warnings.push_back(
-            fmt::format("{} and {} were recovered separately and are now two clusters with the "
+            fmt::format("{} were recovered separately and are now two clusters with the "
                         "same cluster ID: never start both",
-                        a.label, b.label));
+                        BothLabels(a, b)));
       }
     }
   }
@@ -223,15 +229,14 @@ void CompareLogs(Comparison& comparison) {
       const Parting& parting = comparison.Between(i, j);
       const auto conflict = FirstConflict(a, b);
       if (conflict && *conflict <= std::min(a.commit, b.commit)) {
-        comparison.divergence.push_back(
-            fmt::format("{} and {} have committed different entries from index {} on", a.label,
-                        b.label, *conflict));
+        comparison.divergence.push_back(fmt::format(
+            "{} have committed different entries from index {} on", BothLabels(a, b), *conflict));
         continue;
       }
       // Hashes cover all records up to their revision, so they need no help from the keys.
       if (parting.different_number && !HaveSameHash(a, b).is_no()) {
-        comparison.divergence.push_back(fmt::format("{} and {} have different data at revision {}",
-                                                    a.label, b.label, *parting.different_number));
+        comparison.divergence.push_back(fmt::format("{} have different data at revision {}",
+                                                    BothLabels(a, b), *parting.different_number));
       }
       if (!conflict || !parting.is_one_history()) continue;
       comparison.warnings.push_back(fmt::format(
@@ -311,9 +316,9 @@ void NoteOpenChoice(Comparison& comparison) {
       ClusterIds(comparison.survivors).size() > 1)
     return;
   comparison.divergence.push_back(
-      fmt::format("{} and {} may each have data that the other lacks",
-                  comparison.survivors[comparison.ranking.front()].label,
-                  comparison.survivors[comparison.History(1).front()].label));
+      fmt::format("{} may each have data that the other lacks",
+                  BothLabels(comparison.survivors[comparison.ranking.front()],
+                             comparison.survivors[comparison.History(1).front()])));
 }
 
 }  // namespace

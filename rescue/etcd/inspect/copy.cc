@@ -178,4 +178,10 @@ Copy UnreadableCopy(std::string label, std::string reason) {
   return copy;
 }
 
+std::string WithoutCode(const std::string& damage) {
+  const std::size_t end = damage.find_first_not_of("abcdefghijklmnopqrstuvwxyz-");
+  const bool has_code = end != std::string::npos && damage.compare(end, 2, ": ") == 0;
+  return has_code ? damage.substr(end + 2) : damage;
+}
+
 }  // namespace rescue::etcd

@@ -119,4 +119,7 @@ Copy UnreadableCopy(std::string label, std::string reason);
 // Returns the alarms that are set once etcd has applied all of the WAL.
 std::vector<Alarm> ActiveAlarms(const Findings& findings);
 
+// Returns an item of Copy::damage for people. Reports store most of them as "error-code: text".
+std::string WithoutCode(const std::string& damage);
+
 }  // namespace rescue::etcd

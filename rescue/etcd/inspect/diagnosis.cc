@@ -52,19 +52,24 @@ void DiagnoseBackend(const Findings& findings, Diagnoses& out) {
   const auto damaged = std::ranges::count_if(problems, &bolt::PageProblem::is_damage);
   if (damaged > 0) {
     out.push_back({"backend-damaged", kDamage,
-                   fmt::format("the database has {} corrupt areas in its {} pages", damaged,
-                               findings.check->pages)});
+                   fmt::format("the database has {} in its {}",
+                               Plural(damaged, "# corrupt area", "# corrupt areas"),
+                               Plural(findings.check->pages, "# page", "# pages"))});
   }
   if (const auto& check = *findings.CheckAsFound(); check.unreadable_count > 0) {
     out.push_back(
         {"record-unreadable", kDamage,
          fmt::format(
-             "etcd exits at startup because {} database records are unreadable, including {}",
-             check.unreadable_count, check.unreadable.front().reason)});
+             "etcd exits at startup because {} {} {}",
+             Plural(check.unreadable_count, "# database record is", "# database records are"),
+             Plural(check.unreadable_count, "unreadable:", "unreadable, including"),
+             check.unreadable.front().reason)});
   }
   if (const std::uint64_t differ = findings.ChangedRevisions(); differ > 0) {
-    out.push_back({"values-damaged", kDamage,
-                   fmt::format("{} database records differ from the writes in the WAL", differ)});
+    out.push_back(
+        {"values-damaged", kDamage,
+         fmt::format("{} from the writes in the WAL",
+                     Plural(differ, "# database record differs", "# database records differ"))});
   }
   if (!std::ranges::all_of(problems, &bolt::PageProblem::is_damage)) {
     out.push_back(
@@ -84,7 +89,7 @@ void DiagnoseLogEnd(const Findings& findings, Diagnoses& out) {
   if (findings.backend && ci > last) {
     out.push_back(
         {"log-ends-before-backend", kDamage,
-         DescribeOlderWal(findings) + ", so etcd would start and silently drop new writes"});
+         DescribeOlderWal(findings) + ", so etcd would silently drop new writes if it ran"});
   } else if (findings.backend && last > ci && !log.CanReplayAfter(ci)) {
     out.push_back(
         {"log-hole", kDamage,
@@ -130,15 +135,19 @@ void DiagnoseLog(const Findings& findings, Diagnoses& out) {
     out.push_back(
         {"entries-above-commit", kNote,
          fmt::format(
-             "{} WAL entries are above the commit index on disk{}", findings.tail.above_commit,
+             "{} above the commit index on disk{}",
+             Plural(findings.tail.above_commit, "# WAL entry is", "# WAL entries are"),
              later ? "; a new leader was elected afterwards and may have discarded these entries"
                    : ", which is normal after an unclean shutdown")});
   }
   if (findings.tail.entries > 0) {
     out.push_back({"tail-only-in-log", kNote,
-                   fmt::format("{} entries (up to {} revisions) exist only in the WAL: `etcdutl "
-                               "snapshot restore` of the database would lose them",
-                               findings.tail.entries, findings.tail.may_write)});
+                   fmt::format("{} (up to {}) {} only in the WAL: `etcdutl snapshot restore` of "
+                               "the database would lose {}",
+                               Plural(findings.tail.entries, "# entry", "# entries"),
+                               Plural(findings.tail.may_write, "# revision", "# revisions"),
+                               Plural(findings.tail.entries, "exists", "exist"),
+                               Plural(findings.tail.entries, "it", "them"))});
   }
 }
 
@@ -225,10 +234,13 @@ void DiagnoseState(const Findings& findings, Diagnoses& out) {
     out.push_back(
         {"auth-enabled", kNote, "authentication is enabled; a rescue keeps all users and roles"});
   if (findings.history && findings.history->in_doubt > 0) {
-    out.push_back({"writes-in-doubt", kNote,
-                   fmt::format("{} recent writes by authenticated users are not in the database: "
-                               "etcd either denied or skipped them",
-                               findings.history->in_doubt)});
+    out.push_back(
+        {"writes-in-doubt", kNote,
+         fmt::format(
+             "{} by authenticated users {} not in the database: etcd either denied or skipped {}",
+             Plural(findings.history->in_doubt, "# recent write", "# recent writes"),
+             Plural(findings.history->in_doubt, "is", "are"),
+             Plural(findings.history->in_doubt, "it", "them"))});
   }
   for (const auto& line : MembershipDifferences(findings))
     out.push_back({"members-disagree", kWarning, line});

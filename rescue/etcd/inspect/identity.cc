@@ -122,9 +122,9 @@ Result<std::uint64_t> GuessSelf(const Crowd& crowd, const std::string& name) {
   }
   return Fail(
       ErrorKind::kUsage, "no-name",
-      fmt::format(
-          "cannot identify this member: it has no usable WAL, and the database lists {} members{}",
-          crowd.members.size(), names.empty() ? "" : ": " + names),
+      fmt::format("cannot identify this member: it has no usable WAL, and the database lists {}{}",
+                  Plural(crowd.members.size(), "# member", "# members"),
+                  names.empty() ? "" : ": " + names),
       Offer("[add <--name> with the value of etcd's --name on this node]"));
 }
 

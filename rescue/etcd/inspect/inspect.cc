@@ -272,9 +272,10 @@ void LookForSkippedWrites(Findings& findings) {
   }
   findings.has_skipped = true;
   findings.newer_past = fmt::format(
-      "recent writes are missing: {} requests in the WAL do not match the database. Prefer another "
-      "member or a backup",
-      history.missing + history.unseen);
+      "recent writes are missing: {} in the WAL {} not match the database. Prefer another member "
+      "or a backup",
+      Plural(history.missing + history.unseen, "# request", "# requests"),
+      Plural(history.missing + history.unseen, "does", "do"));
 }
 
 // The file may be a copy that was cut off, or a power cut has lost its new length.

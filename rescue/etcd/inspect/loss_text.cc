@@ -3,6 +3,7 @@
 #include <ranges>
 
 #include "rescue/etcd/kubernetes/object.h"
+#include "rescue/etcd/raftlog/member.h"
 
 namespace rescue::etcd {
 namespace {
@@ -37,7 +38,7 @@ std::string DescribeNamespaces(const KeySet& keys) {
   }
   if (inside == 0) return {};
   const std::string places = namespaces.size() > kNamespacesShown
-                                 ? fmt::format("{} namespaces", namespaces.size())
+                                 ? Plural(namespaces.size(), "# namespace", "# namespaces")
                                  : JoinWithAnd({namespaces.begin(), namespaces.end()});
   if (inside == keys.count) return " in " + places;
   return fmt::format(" ({} of the {} in {})", inside, keys.count, places);
@@ -49,8 +50,8 @@ std::string DescribeKeys(const KeySet& keys, std::string_view qualifier = {}) {
   if (groups.size() > kGroupsShown) groups = MergeGroups(keys, /*by_first_directory=*/true);
   const bool are_objects =
       std::ranges::none_of(groups, [](const auto& it) { return it.first.resource.empty(); });
-  const std::string total = fmt::format("{} {}{}", keys.count, are_objects ? "object" : "key",
-                                        keys.count == 1 ? "" : "s");
+  const std::string total = are_objects ? Plural(keys.count, "# object", "# objects")
+                                        : Plural(keys.count, "# key", "# keys");
   std::erase_if(groups, [](const auto& it) { return it.first == KeyGroup(); });
   if (groups.empty()) return total + std::string(qualifier);
   if (!are_objects && groups[0].second == keys.count) {
@@ -78,19 +79,8 @@ std::string DescribeDoubt(const KeySet& keys, std::string_view kept, std::string
 
 }  // namespace
 
-std::string JoinWithAnd(const std::vector<std::string>& items) {
-  std::string text;
-  for (std::size_t i = 0; i < items.size(); ++i) {
-    if (i > 0) text += i + 1 == items.size() ? " and " : ", ";
-    text += items[i];
-  }
-  return text;
-}
-
 std::string Describe(const WriteCount& writes) {
-  const auto counted = [](std::uint64_t count) {
-    return fmt::format("{} {}", count, count == 1 ? "write" : "writes");
-  };
+  const auto counted = [](std::uint64_t count) { return Plural(count, "# write", "# writes"); };
   if (writes.none()) return "no writes";
   if (!writes.at_most) {
     return writes.at_least == 0 ? "an unknown number of writes"
@@ -103,10 +93,10 @@ std::string Describe(const WriteCount& writes) {
 
 std::string DescribeLoss(const OwnPart& lost, std::string_view kept,
                          const std::vector<std::string>& holders) {
-  const std::string names = JoinWithAnd(holders);
+  const std::string names = JoinWithAnd(raftlog::SortedByName(holders, std::identity()));
   const std::string only = holders.empty() ? ""
                                            : fmt::format(" that only {} {}", names,
-                                                         holders.size() == 1 ? "has" : "have");
+                                                         Plural(holders.size(), "has", "have"));
   const std::string on = holders.empty() ? "" : " on " + names;
   if (!lost.keys || (lost.matters() && !lost.keys->any())) {
     return lost.none() ? "nothing" : Describe(lost.writes) + only;

@@ -28,7 +28,4 @@ std::string DescribeBothChoices(const Parting& parting, std::string_view first,
 // Returns one printable line for each key.
 std::vector<std::string> ListLostKeys(const OwnPart& lost);
 
-// "m0", "m0 and m1" or "m0, m1 and m2".
-std::string JoinWithAnd(const std::vector<std::string>& items);
-
 }  // namespace rescue::etcd

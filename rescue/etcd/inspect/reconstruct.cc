@@ -216,8 +216,9 @@ class Reconstructor {
     loss.writes = std::max(loss.writes, keys.lost_revisions);
     if (fill.conflicts > kMaxHarmlessConflicts) {
       loss.doubts.push_back(fmt::format(
-          "{} revisions in the database conflict with the WAL, and are replaced by its writes",
-          fill.conflicts));
+          "{} in the database {} with the WAL, and {} replaced by its writes",
+          Plural(fill.conflicts, "# revision", "# revisions"),
+          Plural(fill.conflicts, "conflicts", "conflict"), Plural(fill.conflicts, "is", "are")));
     }
   }
 

@@ -217,9 +217,10 @@ class RootRecovery {
     const std::size_t known = leases.size();
     for (const std::uint64_t id : *target_.leases_of_keys) add(id, kAssumedLeaseSeconds);
     if (leases.size() > known) {
-      state_.doubts.push_back(
-          fmt::format("{} leases were re-created for their keys, and expire in one hour",
-                      leases.size() - known));
+      state_.doubts.push_back(fmt::format(
+          "{} re-created for {} in one hour",
+          Plural(leases.size() - known, "# lease was", "# leases were"),
+          Plural(leases.size() - known, "its keys, and expires", "their keys, and expire")));
     }
   }
 

@@ -263,25 +263,28 @@ BootVerdict SimulateBoot(const Findings& findings, BootRule rule) {
     return refuse("survivor-not-a-voter", fmt::format("member {} is not a voting member", self));
   }
   if (state.voters.size() != 1) {
-    return refuse("other-voters",
-                  fmt::format("the cluster has {} other voting members", state.voters.size() - 1));
+    return refuse(
+        "other-voters",
+        fmt::format("the cluster has {}", Plural(state.voters.size() - 1, "# other voting member",
+                                                 "# other voting members")));
   }
   if (!state.learners.empty()) {
     return refuse("learners-left",
-                  fmt::format("the cluster still has {} learners", state.learners.size()));
+                  fmt::format("the cluster still has {}",
+                              Plural(state.learners.size(), "# learner", "# learners")));
   }
   if (state.store.members.size() != 1 || !state.store.members.contains(verdict.self)) {
     return refuse("membership-disagrees",
-                  fmt::format("the member list would have {} members instead of only the survivor",
-                              state.store.members.size()));
+                  fmt::format("the member list would have {} instead of only the survivor",
+                              Plural(state.store.members.size(), "# member", "# members")));
   }
   if (JoinerWouldLack(findings, state)) {
     return refuse(
         "joiner-incomplete",
-        fmt::format(
-            "a new member would silently miss data: it would replay the Raft log from entry 1, but "
-            "that log has only {} requests, while the database is at revision {}",
-            findings.applied_requests, findings.backend->latest.main));
+        fmt::format("a new member would silently miss data: it would replay the Raft log from "
+                    "entry 1, but that log has only {}, while the database is at revision {}",
+                    Plural(findings.applied_requests, "# request", "# requests"),
+                    findings.backend->latest.main));
   }
   verdict.leads_alone = true;
   return verdict;

@@ -194,9 +194,11 @@ class HistoryComparison {
     // After a restore clients name what they had read before, until they have read it anew.
     if (is_restored && !most) history_.named = history_.unseen = 0;
     return most && !is_restored && log_.entries.front().index == 1 &&
-           Answer(Continuity::kDiffers, fmt::format("the database lacks {} of the {} revisions "
-                                                    "that the newest requests in the WAL refer to",
-                                                    history_.unseen, kEnough));
+           Answer(
+               Continuity::kDiffers,
+               fmt::format(
+                   "the database lacks {} of the {} that the newest requests in the WAL refer to",
+                   history_.unseen, Plural(kEnough, "# revision", "# revisions")));
   }
 
   bool JudgeApplied() {
@@ -213,10 +215,11 @@ class HistoryComparison {
     history_.missing = left_behind ? 0 : tally_.missing;
     history_.newest_misfit = std::max(history_.newest_misfit, tally_.newest_missing);
     if (!few_missing && !left_behind) return false;
-    return Answer(Continuity::kContinues,
-                  fmt::format("the database contains the last {} writes that the WAL records up to "
-                              "the consistent index {}",
-                              tally_.found, applied_));
+    return Answer(
+        Continuity::kContinues,
+        fmt::format(
+            "the database contains the last {} that the WAL records up to the consistent index {}",
+            Plural(tally_.found, "# write", "# writes"), applied_));
   }
 
   // Where the log holds no write up to the backend's index.
@@ -254,9 +257,8 @@ class HistoryComparison {
     if (latest_ <= requests + 1) return false;
     return Answer(
         Continuity::kDiffers,
-        fmt::format(
-            "the database is at revision {}, but WAL entries 1 to {} contain at most {} writes",
-            latest_, applied_, requests));
+        fmt::format("the database is at revision {}, but WAL entries 1 to {} contain at most {}",
+                    latest_, applied_, Plural(requests, "# write", "# writes")));
   }
 
   Status CheckSeen() {
@@ -306,20 +308,23 @@ class HistoryComparison {
   void JudgeRest() {
     // Somebody's old knowledge after a restore is normal; that most of it is wrong is not.
     if (true_ > 4 * false_) {
-      Answer(Continuity::kContinues, fmt::format("the database matches {} of the {} revisions that "
-                                                 "recent requests in the WAL refer to",
-                                                 true_, true_ + false_));
+      Answer(
+          Continuity::kContinues,
+          fmt::format("the database matches {} of the {} that recent requests in the WAL refer to",
+                      true_, Plural(true_ + false_, "# revision", "# revisions")));
     } else if (false_ > 4 * true_ + 1) {  // one may be anybody's mistake
-      Answer(Continuity::kDiffers, fmt::format("the database does not match {} of the {} revisions "
-                                               "that recent requests in the WAL refer to",
-                                               false_, true_ + false_));
+      Answer(
+          Continuity::kDiffers,
+          fmt::format(
+              "the database does not match {} of the {} that recent requests in the WAL refer to",
+              false_, Plural(true_ + false_, "# revision", "# revisions")));
     } else if (rest_ == 0 && tally_.found == 0 && tally_.undecided == 0) {
       Answer(Continuity::kContinues, "the WAL has no writes that could conflict with the database");
     } else if (tally_.missing > 0) {
-      Answer(
-          Continuity::kUnknown,
-          fmt::format("the WAL has {} writes up to entry {}, but the database has only {} of them",
-                      tally_.found + tally_.missing, applied_, tally_.found));
+      Answer(Continuity::kUnknown,
+             fmt::format("the WAL has {} up to entry {}, but the database has only {} of them",
+                         Plural(tally_.found + tally_.missing, "# write", "# writes"), applied_,
+                         tally_.found));
     } else {
       Answer(Continuity::kUnknown, fmt::format("the applied WAL entries (up to entry {}) contain "
                                                "no writes to compare with the database",

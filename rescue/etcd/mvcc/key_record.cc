@@ -11,7 +11,7 @@ std::unexpected<Error> BadRecord(ByteView key, std::string_view reason) {
       ErrorKind::kDataDamaged, "bad-key-record",
       fmt::format("bucket key: record {}: {}",
                   ToHex(key.first(std::min<std::size_t>(key.size(), kTombstoneSize))), reason),
-      "check the database with `etcd-rescue inspect`; if it is corrupt, use another survivor or a "
+      "check this database with the `inspect` command; if it is corrupt, use another survivor or a "
       "backup");
 }
 
@@ -22,7 +22,7 @@ Result<std::uint64_t> ReadRevisionOf(const bolt::Bucket& meta, std::string_view 
   if (!revision) {
     return Fail(ErrorKind::kDataDamaged, "bad-compact-revision",
                 fmt::format("bucket meta: {} is not a valid revision", name),
-                "check the database with `etcd-rescue inspect`; if it is corrupt, use another "
+                "check this database with the `inspect` command; if it is corrupt, use another "
                 "survivor or a backup");
   }
   return revision->main;

@@ -115,10 +115,11 @@ Status CheckPages(const ReadableFile& file, const SnapshotStatusOptions& options
   ASSIGN_OR_RETURN(found.check, bolt::Check(file, {.progress = options.progress}));
   if (found.check->clean()) return {};
   return Fail(ErrorKind::kDataDamaged, "backend-damaged",
-              fmt::format("the database is corrupt: {} problem(s), the first on page {}: {}",
-                          found.check->problem_count, found.check->problems.front().page,
-                          found.check->problems.front().reason),
-              "use another survivor or snapshot, or run `etcd-rescue plan` to see what a rescue "
+              fmt::format("the database is corrupt: {}, the first on page {}: {}",
+                          Plural(found.check->problem_count, "# problem", "# problems"),
+                          found.check->problems.front().page, found.check->problems.front().reason),
+              "use another survivor or snapshot, or run the `plan` command on this data to see "
+              "what a rescue "
               "would lose");
 }
 

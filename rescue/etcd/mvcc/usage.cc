@@ -47,8 +47,8 @@ std::string DescribeSplit(const Usage& usage) {
 std::string DescribeLargest(std::span<const PrefixUsage> prefixes, std::size_t count) {
   std::vector<std::string> parts;
   for (const PrefixUsage& row : prefixes.first(std::min(count, prefixes.size()))) {
-    parts.push_back(fmt::format("{} {} ({} key{})", row.Label(), FormatSize(row.bytes()), row.keys,
-                                row.keys == 1 ? "" : "s"));
+    parts.push_back(fmt::format("{} {} ({})", row.Label(), FormatSize(row.bytes()),
+                                Plural(row.keys, "# key", "# keys")));
   }
   return fmt::format("{}", fmt::join(parts, ", "));
 }

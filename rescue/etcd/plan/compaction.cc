@@ -137,10 +137,10 @@ Result<CompactionTail> BeginCompaction(const FileView& data, const Findings& fin
   }
   plan.replaced_entries = tail.replaced;
   if (tail.rejected > 0) {
-    plan.kept.push_back(
-        fmt::format("{} requests that the NOSPACE alarm blocked stay rejected: the plan turns them "
-                    "into empty WAL entries",
-                    tail.rejected));
+    plan.kept.push_back(fmt::format(
+        "{} that the NOSPACE alarm blocked {} rejected: the plan turns {}",
+        Plural(tail.rejected, "# request", "# requests"), Plural(tail.rejected, "stays", "stay"),
+        Plural(tail.rejected, "it into an empty WAL entry", "them into empty WAL entries")));
   }
   if (tail.needs_alarm) {
     plan.warnings.emplace_back(

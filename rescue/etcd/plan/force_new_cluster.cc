@@ -241,8 +241,9 @@ void Explain(const Findings& findings, const PlanOptions& options, Plan& plan) {
                   findings.backend->latest.main, findings.ConsistentIndex()));
   if (plan.tail_entries > 0) {
     plan.kept.push_back(
-        fmt::format("{} WAL entries that are not yet applied to the database (up to {} revisions)",
-                    plan.tail_entries, findings.tail.may_write));
+        fmt::format("{} not yet applied to the database (up to {})",
+                    Plural(plan.tail_entries, "# WAL entry that is", "# WAL entries that are"),
+                    Plural(findings.tail.may_write, "# revision", "# revisions")));
   }
   // Other losses are said where they are found.
   if (plan.loss.none()) ExplainNoLoss(findings, plan);
@@ -254,12 +255,13 @@ void Explain(const Findings& findings, const PlanOptions& options, Plan& plan) {
     plan.warnings.push_back(
         Offer("{} in flight during a leader election, and may have been discarded by the new "
               "leader[ (<--commit> known drops such writes)]",
-              writes == 1 ? "1 write was" : fmt::format("{} writes were", writes)));
+              Plural(writes, "# write was", "# writes were")));
   } else if (above > 0) {
     plan.kept.push_back(
-        fmt::format("{} WAL entries above the last known commit index {}; they were in flight when "
-                    "etcd stopped and may not have been acknowledged",
-                    above, plan.commit_before));
+        fmt::format("{} above the last known commit index {}; {} in flight when etcd stopped and "
+                    "may not have been acknowledged",
+                    Plural(above, "# WAL entry", "# WAL entries"), plan.commit_before,
+                    Plural(above, "it was", "they were")));
   }
   if (plan.rewritten_from > 0) {
     plan.kept.push_back(
@@ -269,8 +271,8 @@ void Explain(const Findings& findings, const PlanOptions& options, Plan& plan) {
   }
   if (plan.cut_bytes > 0) {
     plan.warnings.push_back(
-        fmt::format("the plan removes an incomplete record of {} bytes from the end of the WAL: {}",
-                    plan.cut_bytes, log.end.reason));
+        fmt::format("the plan removes an incomplete record of {} from the end of the WAL: {}",
+                    Plural(plan.cut_bytes, "# byte", "# bytes"), log.end.reason));
   }
   const AlarmAt* const next = findings.NextAlarm();
   if (next != nullptr && !options.clear_alarms &&

@@ -7,10 +7,6 @@
 namespace rescue::etcd {
 namespace {
 
-std::string Counted(std::uint64_t count, std::string_view noun) {
-  return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
-}
-
 // The WAL entries that a plan drops.
 struct DroppedWrites {
   std::uint64_t entries = 0;
@@ -146,14 +142,14 @@ void WarnOfValues(const Findings& findings, Plan& plan) {
     plan.AddLastingWarning(Offer(
         "restore or delete the corrupt {} of {}{}. An API server cannot list a resource that has a "
         "corrupt object",
-        count == 1 ? "value" : "values", fmt::format("{}", fmt::join(corrupt, ", ")),
+        Plural(count, "value", "values"), fmt::format("{}", fmt::join(corrupt, ", ")),
         count > kMaxNamed ? Offer(" and {} more[ (-v lists them)]", count - kMaxNamed) : Prose()));
   }
   if (const std::uint64_t count = plan.affected_keys.Count(Harm::kUnverified); count > 0) {
     plan.warnings.push_back(
         Offer("{} cannot be verified and may be corrupt, because neither the WAL nor another "
               "page has a copy[ (-v lists the keys)]",
-              Counted(count, "large value")));
+              Plural(count, "# large value", "# large values")));
   } else if (findings.recovery.method == Recovery::Method::kPreviousCommit &&
              !findings.full_replay) {
     plan.warnings.emplace_back(
@@ -184,7 +180,8 @@ void AddDatabaseLoss(const Findings& findings, Plan& plan) {
     loss.records = std::max(loss.records, changed);
     loss.unproven = loss.is_unbounded = true;
     plan.lost.push_back(
-        fmt::format("{} database records differ from the writes in the WAL", changed));
+        fmt::format("{} from the writes in the WAL",
+                    Plural(changed, "# database record differs", "# database records differ")));
   }
   if (!findings.newer_past.empty()) {
     (findings.has_skipped ? loss.skipped : loss.newer_data) = true;
@@ -224,14 +221,15 @@ std::string Describe(const Loss& loss) {
   if (!loss.has_upper_bound()) {
     const std::string keys =
         loss.keys > 0 ? fmt::format("{} or more keys", loss.keys) : "an unknown number of keys";
-    parts.push_back(loss.writes == 0
-                        ? "an unknown number of writes and keys"
-                        : fmt::format("at least {} to {}", Counted(loss.writes, "write"), keys));
+    parts.push_back(
+        loss.writes == 0
+            ? "an unknown number of writes and keys"
+            : fmt::format("at least {} to {}", Plural(loss.writes, "# write", "# writes"), keys));
   } else if (loss.writes > 0) {
-    parts.push_back("up to " + Counted(loss.writes, "write") +
-                    (loss.keys > 0 ? " to " + Counted(loss.keys, "key") : ""));
+    parts.push_back("up to " + Plural(loss.writes, "# write", "# writes") +
+                    (loss.keys > 0 ? " to " + Plural(loss.keys, "# key", "# keys") : ""));
   } else if (loss.entries > 0) {
-    parts.push_back(fmt::format("{} WAL entries", loss.entries));
+    parts.push_back(Plural(loss.entries, "# WAL entry", "# WAL entries"));
   }
   if (loss.v2_keys) parts.emplace_back("all keys of the v2 API");
   return parts.empty() ? "nothing that reached this disk"

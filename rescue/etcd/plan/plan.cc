@@ -368,9 +368,9 @@ void Explain(const Findings& findings, Advice& advice) {
   }
   if (findings.tail.entries > 0) {
     reasons.push_back(
-        fmt::format("restoring only the database with another tool would lose {} WAL entries (up "
-                    "to {} revisions)",
-                    findings.tail.entries, findings.tail.may_write));
+        fmt::format("restoring only the database with another tool would lose {} (up to {})",
+                    Plural(findings.tail.entries, "# WAL entry", "# WAL entries"),
+                    Plural(findings.tail.may_write, "# revision", "# revisions")));
   }
 }
 

@@ -24,19 +24,14 @@ Bytes EncodeAlarmKey(const Alarm& alarm) {
 // "cp-0 and cp-2"; of many, or of one without a name, how many.
 std::string NamesOf(const std::vector<raftlog::Member>& members) {
   constexpr std::size_t kMostNamed = 3;
-  std::string names;
-  for (std::size_t i = 0; i < members.size(); ++i) {
-    if (members[i].name.empty() || members.size() > kMostNamed) {
-      return members.size() == 1 ? "another member"
-                                 : fmt::format("the other {} members", members.size());
+  std::vector<std::string> names;
+  for (const raftlog::Member& member : raftlog::SortedByName(members)) {
+    if (member.name.empty() || members.size() > kMostNamed) {
+      return Plural(members.size(), "another member", "the other # members");
     }
-    names += fmt::format("{}{}",
-                         i == 0                   ? ""
-                         : i + 1 < members.size() ? ", "
-                                                  : " and ",
-                         Printable(members[i].name, 40));
+    names.push_back(Printable(member.name, 40));
   }
-  return names;
+  return JoinWithAnd(names);
 }
 
 // The log may not belong to the backend.
@@ -123,7 +118,9 @@ std::string DescribeRecovery(const Findings& findings) {
       "the database's last commit is corrupt: {}. The plan uses the database's previous commit, "
       "which is intact{}",
       recovery.cause,
-      replayed == 0 ? "" : fmt::format(", and etcd replays {} WAL entries at startup", replayed));
+      replayed == 0 ? ""
+                    : fmt::format(", and etcd replays {} at startup",
+                                  Plural(replayed, "# WAL entry", "# WAL entries")));
 }
 
 }  // namespace
@@ -193,9 +190,9 @@ void ExplainNoLoss(const Findings& findings, Plan& plan) {
         "unknown number of acknowledged writes are lost";
   } else if (IsDoubtful(findings)) {
     plan.at_risk = fmt::format(
-        "up to {} writes may be lost if the WAL or the database file was replaced. A replacement "
-        "cannot be ruled out, because {}",
-        findings.tail.may_write, findings.history->reason);
+        "up to {} may be lost if the WAL or the database file was replaced. A replacement cannot "
+        "be ruled out, because {}",
+        Plural(findings.tail.may_write, "# write", "# writes"), findings.history->reason);
     lost = "nothing is lost if the WAL matches the database, but " + plan.at_risk;
   } else {
     const auto others = OthersThatCouldGoOn(findings);
@@ -226,9 +223,9 @@ Status NeedUsableTail(const Findings& findings, const PlanOptions& options) {
       options.strategy, "log-tail-unlike-torn",
       fmt::format("{} ends with a corrupt record that does not look like an interrupted write: {}",
                   tail.path, tail.reason),
-      Offer("[add <--accept-cut-tail> to keep all entries up to {} and move the last {} bytes to "
-            "the undo journal]",
-            findings.LastIndex(), tail.cut_bytes()));
+      Offer("[add <--accept-cut-tail> to keep all entries up to {} and move the last {} to the "
+            "undo journal]",
+            findings.LastIndex(), Plural(tail.cut_bytes(), "# byte", "# bytes")));
 }
 
 void AddDatabaseState(const Findings& findings, Plan& plan, bolt::TransactionRequest& request) {
@@ -414,10 +411,9 @@ std::uint64_t ChooseEnd(const Findings& findings, CommitLimit limit, Loss& loss,
   loss.entries = loss.chosen = last - known;
   loss.revisions = findings.tail.WritesAfter(known);
   if (last > known) {
-    lost.push_back(
-        Offer("{} entries above the last known commit index {} are dropped, as requested[ with "
-              "<--commit> known]",
-              last - known, known));
+    lost.push_back(Offer(
+        "{} above the last known commit index {} {} dropped, as requested[ with <--commit> known]",
+        Plural(last - known, "# entry", "# entries"), known, Plural(last - known, "is", "are")));
   }
   return known;
 }

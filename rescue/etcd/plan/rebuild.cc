@@ -135,11 +135,12 @@ edit::EditList BehindGuard(edit::EditList edits, const std::string& segment) {
 void Explain(const Findings& findings, const std::string& aside, Plan& plan) {
   std::uint64_t bytes = 0;
   for (const auto& entry : findings.log->entries) bytes += entry.data_size;
-  plan.kept = {fmt::format("cluster ID {} and member ID {}", Hex16(plan.cluster_id),
-                           Hex16(plan.survivor.id)),
-               fmt::format("every write: the WAL is complete, and etcd rebuilds the database from "
-                           "its {} entries ({}) at startup",
-                           findings.log->entries.size(), FormatSize(bytes))};
+  plan.kept = {
+      fmt::format("cluster ID {} and member ID {}", Hex16(plan.cluster_id),
+                  Hex16(plan.survivor.id)),
+      fmt::format("every write: the WAL is complete, and etcd rebuilds the database from its {} "
+                  "({}) at startup",
+                  Plural(findings.log->entries.size(), "# entry", "# entries"), FormatSize(bytes))};
   if (!aside.empty()) {
     plan.kept.push_back(
         fmt::format("the old database, in {} (remove it once the cluster is healthy)", aside));
@@ -187,8 +188,9 @@ Status AddDivergedWrites(const FileView& data, const Findings& findings, Plan& p
                            newest.size() < alignment->revisions.size() ||
                            findings.backend->compacted > 0;
   plan.affected_keys = std::move(keys);
-  plan.lost = {fmt::format("{} of the newest {} revisions of the database are not in the WAL", own,
-                           newest.size())};
+  plan.lost = {fmt::format("{} of the newest {} of the database {} not in the WAL", own,
+                           Plural(newest.size(), "# revision", "# revisions"),
+                           Plural(own, "is", "are"))};
   return {};
 }
 

@@ -103,9 +103,9 @@ Result<std::string> CheckRevisions(const FileView& data, const Findings& finding
     if (findings.backend && entry.index == applied &&
         revisions.IsUnreached(findings.backend->latest.main)) {
       return LacksEarlierWrites(fmt::format(
-          "the WAL entries up to index {} create at most {} revisions, but the database is at "
-          "revision {}",
-          entry.index, revisions.reachable() - 1, findings.backend->latest.main));
+          "the WAL entries up to index {} create at most {}, but the database is at revision {}",
+          entry.index, Plural(revisions.reachable() - 1, "# revision", "# revisions"),
+          findings.backend->latest.main));
     }
   }
   const std::string& example = revisions.first_example();

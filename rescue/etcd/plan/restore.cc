@@ -176,8 +176,10 @@ void Explain(const Findings& findings, const PlanOptions& options, const Carried
                   findings.backend->latest.main, findings.ConsistentIndex()));
   if (plan.carried_entries > 0) {
     plan.kept.push_back(
-        fmt::format("{} newer WAL entries (up to {} revisions), which are copied to the new WAL",
-                    plan.carried_entries, findings.tail.may_write));
+        fmt::format("{} (up to {}), which {} copied to the new WAL",
+                    Plural(plan.carried_entries, "# newer WAL entry", "# newer WAL entries"),
+                    Plural(findings.tail.may_write, "# revision", "# revisions"),
+                    Plural(plan.carried_entries, "is", "are")));
   }
   if (options.keep_ids) {
     plan.kept.push_back(fmt::format("cluster ID {} and member ID {}", Hex16(plan.cluster_id),
@@ -189,10 +191,11 @@ void Explain(const Findings& findings, const PlanOptions& options, const Carried
                     Hex16(plan.cluster_id), Hex16(plan.survivor.id), plan.token));
   }
   if (carried.emptied > 0) {
-    plan.warnings.push_back(
-        fmt::format("{} entries are copied to the new WAL as empty entries, because they changed "
-                    "the old membership{}",
-                    carried.emptied, options.clear_alarms ? " or raised an alarm" : ""));
+    plan.warnings.push_back(fmt::format(
+        "{} copied to the new WAL as {} changed the old membership{}",
+        Plural(carried.emptied, "# entry is", "# entries are"),
+        Plural(carried.emptied, "an empty entry, because it", "empty entries, because they"),
+        options.clear_alarms ? " or raised an alarm" : ""));
   }
   if (plan.survivor.name.empty()) {
     plan.warnings.emplace_back(

@@ -38,16 +38,16 @@ void NoteLossWithoutLog(const Findings& findings, const std::string& reason, Car
     carried.loss.entries = last - ci;
     // Each entry that cannot be read may be a write.
     carried.loss.revisions = last - ci - findings.tail.entries + findings.tail.WritesAfter(ci);
-    carried.lost.push_back(
-        fmt::format("{} entries after entry {}, because {}", last - ci, ci, reason));
+    carried.lost.push_back(fmt::format("{} after entry {}, because {}",
+                                       Plural(last - ci, "# entry", "# entries"), ci, reason));
     return;
   }
   carried.loss.unknown = true;
   if (foreign) {
-    carried.lost.push_back(
-        fmt::format("up to {} entries that exist only in the WAL are lost, because the WAL and the "
-                    "database have diverged",
-                    findings.log->entries.size()));
+    carried.lost.push_back(fmt::format(
+        "up to {} only in the WAL {} lost, because the WAL and the database have diverged",
+        Plural(findings.log->entries.size(), "# entry that exists", "# entries that exist"),
+        Plural(findings.log->entries.size(), "is", "are")));
   } else if (findings.log) {
     carried.lost.push_back(
         fmt::format("an unknown number of writes after entry {} are lost, because the WAL is older "

@@ -145,8 +145,8 @@ Result<ByteView> FrameReader::Peek(std::uint64_t offset, std::uint64_t count) {
     buffer_.resize(got);
     if (got < before + count) {
       return Fail(ErrorKind::kOther, "io",
-                  fmt::format("read {} bytes at offset {}: short read of {} bytes", want,
-                              buffer_offset_, got),
+                  fmt::format("read {} bytes at offset {}: short read of {}", want, buffer_offset_,
+                              Plural(got, "# byte", "# bytes")),
                   "the file changed while it was being read; stop etcd first");
     }
   }
@@ -193,8 +193,8 @@ Result<std::uint64_t> FindNonzeroEnd(const ReadableFile& file, std::uint64_t fro
     ASSIGN_OR_RETURN(const std::size_t got, file.ReadAt(end - count, chunk));
     if (got != chunk.size()) {
       return Fail(ErrorKind::kOther, "io",
-                  fmt::format("read {} bytes at offset {}: short read of {} bytes", count,
-                              end - count, got));
+                  fmt::format("read {} bytes at offset {}: short read of {}", count, end - count,
+                              Plural(got, "# byte", "# bytes")));
     }
     if (!IsZero(chunk)) {
       const auto last = std::find_if(chunk.rbegin(), chunk.rend(),

@@ -330,13 +330,15 @@ class LogScanner {
     tail.code = damage_->code;
     tail.reason = fmt::format("{}: {}", Position(tail.offset), damage_->what);
     if (after.count > 0) {
-      tail.reason += fmt::format("; {} records follow", after.count);
+      tail.reason +=
+          fmt::format("; {}", Plural(after.count, "# record follows", "# records follow"));
       if (after.first_index != 0) {
         tail.reason += fmt::format(" (entries {} to {})", after.first_index, after.last_index);
       }
     }
     if (tail.segments_after_end > 0) {
-      tail.reason += fmt::format("; {} more WAL files follow", tail.segments_after_end);
+      tail.reason += fmt::format("; {}", Plural(tail.segments_after_end, "# more WAL file follows",
+                                                "# more WAL files follow"));
     }
     return {};
   }

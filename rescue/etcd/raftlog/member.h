@@ -17,6 +17,16 @@ struct Member {
   bool operator==(const Member&) const = default;
 };
 
+// Sorts into the order in which all text lists members: by name, and those without a name last.
+template <typename Item, typename GetName = std::string Member::*>
+std::vector<Item> SortedByName(std::vector<Item> items, GetName get_name = &Member::name) {
+  std::ranges::stable_sort(items, {}, [&](const Item& item) {
+    const std::string& name = std::invoke(get_name, item);
+    return std::pair(name.empty(), name);
+  });
+  return items;
+}
+
 // A configuration change's context: the member and, since 3.4, whether a learner is promoted (the
 // other fields of the member are then not to be taken over).
 struct MemberContext {

@@ -127,7 +127,8 @@ class LookAhead {
     const std::string end = FormatTime(faults.until, "%F");
     if (left > kSoon) return Praise("certificates valid until " + end);
     Worry(Topic::kCerts,
-          fmt::format("the earliest certificate expiry is on {}, in {} days", end, left / kDay),
+          fmt::format("the earliest certificate expiry is on {}, in {}", end,
+                      Plural(left / kDay, "# day", "# days")),
           TextOf(node::RenewStep(*target_.places.kind, faults)));
   }
 
@@ -138,8 +139,8 @@ class LookAhead {
                         static_cast<double>(quota.value_or(node::kDefaultQuota));
     if (Has(Topic::kQuota)) return;
     const std::string used =
-        fmt::format("{:.0f} % of {} used", 100 * ready_.quota_used,
-                    quota ? "the quota" : "etcd's default quota (this node's is unknown)");
+        fmt::format("database at {:.0f} % of {}", 100 * ready_.quota_used,
+                    quota ? "the quota" : "etcd's default quota (the configured quota is unknown)");
     if (ready_.quota_used < kNearlyFull) return Praise(used);
     Worry(Topic::kQuota, used + "; at 100 %, etcd rejects all writes",
           AsScript(seen_.commands.free_quota));

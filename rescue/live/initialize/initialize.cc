@@ -71,8 +71,10 @@ DirectoryVerdict JudgeFindings(const etcd::Findings& findings, Validation valida
       return Verdict(DirectoryState::kCorrupt, "none of the .snap files can be read");
     }
     if (findings.check && !findings.check->clean()) {
-      return Verdict(DirectoryState::kCorrupt, fmt::format("the database has {} corrupt page(s)",
-                                                           findings.check->problem_count));
+      return Verdict(
+          DirectoryState::kCorrupt,
+          fmt::format("the database has {}",
+                      Plural(findings.check->problem_count, "# corrupt page", "# corrupt pages")));
     }
   }
   if (survivor.backend < backup_revision) {
@@ -135,7 +137,7 @@ Result<DirectoryVerdict> Validate(const Request& request, const InitializeReques
       RETURN_IF_ERROR(RefuseUnfinished(target));
       ASSIGN_OR_RETURN(verdict,
                        JudgeDirectory(*target.data, wanted.validation, backup.revision, observer));
-      return std::string(Name(verdict->state));
+      return std::string(report::Describe(verdict->state));
     };
     if (Status looked = Run(look, observer, outcome); !looked) {
       const auto state = StateOf(looked.error());
@@ -148,8 +150,8 @@ Result<DirectoryVerdict> Validate(const Request& request, const InitializeReques
 }
 
 std::string Found(const DirectoryVerdict& verdict) {
-  return fmt::format("the data directory failed validation: {} ({}): {}", Name(verdict.state),
-                     EtcdbrctlName(verdict.state), verdict.reason);
+  return fmt::format("the data directory failed validation: {} ({}): {}",
+                     report::Describe(verdict.state), EtcdbrctlName(verdict.state), verdict.reason);
 }
 
 // Nothing for a directory that is to be left or to be restored.

@@ -260,7 +260,8 @@ Status Directory::RefuseTooLate() const {
   return Fail(ErrorKind::kRefused, "changed-since",
               fmt::format("too late to {}: etcd has already started on the recovered data",
                           report::Name(command)),
-              "run `etcd-rescue next` to see the remaining steps; the recovery stays in effect");
+              fmt::format("run `{}` to see the remaining steps; the recovery stays in effect",
+                          RescueCommand("next", target_.argument, target_.options).text()));
 }
 
 Status Directory::RefuseToKill(const etcd::Plan* plan) const {

@@ -30,8 +30,9 @@ std::unexpected<Error> EtcdInTheWay(const datadir::Target& target, std::string_v
   const node::NodeKind& kind = *target.places.kind;
   return Fail(ErrorKind::kRefused, "in-use",
               fmt::format("cannot lock the data directory: {}", reason),
-              fmt::format("run `etcd-rescue next` to see the state of the cluster. If quorum is "
+              fmt::format("run `{}` to see the state of the cluster. If quorum is "
                           "lost for good, stop etcd on this node{}{}, then run this command again",
+                          RescueCommand("next", target.argument, target.options).text(),
                           kind.procedures.stop.empty() ? "" : ": ", kind.procedures.stop));
 }
 

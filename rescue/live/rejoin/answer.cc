@@ -97,13 +97,14 @@ nlohmann::json WritesToJson(const etcd::WriteCount& writes) {
 std::string DescribeComparison(const Loss& loss) {
   if (loss.is_proven_none()) return "the cluster has all of this member's writes";
   if (loss.compared == 0 && !loss.gap.empty()) return "nothing: " + loss.gap;
-  const std::string keys = fmt::format("{} key{}", loss.compared, loss.compared == 1 ? "" : "s");
-  std::string text = loss.gap.empty() ? "all " + keys : fmt::format("{}; {}", keys, loss.gap);
+  const std::string keys = Plural(loss.compared, "# key", "# keys");
+  std::string text = loss.gap.empty() ? Plural(loss.compared, "the only key", "all # keys")
+                                      : fmt::format("{}; {}", keys, loss.gap);
   if (!loss.needs_consent() && loss.keys().heartbeats > 0)
     text += "; the cluster may lack some heartbeats";
   if (loss.unproven() == 0) return text;
   return fmt::format("{}; {} probably corrupt here, or deleted or replaced in the cluster since",
-                     text, loss.unproven() == 1 ? "1 is" : fmt::format("{} are", loss.unproven()));
+                     text, Plural(loss.unproven(), "# is", "# are"));
 }
 
 nlohmann::json PlanToJson(const Outcome& outcome) {
@@ -163,8 +164,8 @@ std::vector<AnswerLine> DescribePlan(const Outcome& outcome, bool lists_keys) {
 
 std::vector<AnswerLine> DescribeResult(const Outcome& outcome) {
   std::vector<AnswerLine> lines = {
-      {"", fmt::format("{} is one of {} voters, and its hash matches the leader's.",
-                       OwnName(*outcome.plan), outcome.voters)}};
+      {"", fmt::format("{} is one of {}, and its hash matches the leader's.",
+                       OwnName(*outcome.plan), Plural(outcome.voters, "# voter", "# voters"))}};
   const Plan& plan = *outcome.plan;
   if (outcome.has_loss_grown && plan.loss.needs_consent())
     AddLossLines(plan.loss, /*lists_keys=*/false, lines);

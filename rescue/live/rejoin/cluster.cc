@@ -102,7 +102,8 @@ std::unexpected<Error> Ambiguous(const std::vector<const Contact*>& clusters) {
                     causes::NamesOf(contact->members, " and "), contact->status->revision));
   }
   return Fail(ErrorKind::kRefused, "ambiguous-cluster",
-              fmt::format("rejoin: the other members run as {} separate clusters", clusters.size()),
+              fmt::format("rejoin: the other members run as {}",
+                          Plural(clusters.size(), "# separate cluster", "# separate clusters")),
               fmt::format("specify the cluster to join: {}", fmt::join(choices, ", or ")));
 }
 

@@ -165,8 +165,8 @@ Result<bool> NewMember::IsCaughtUp(const Cluster& cluster) {
   if (own.status) {
     NoteProgress(std::min(own.status->applied_index, goal_->commit_index), most_applied_);
     if (own.status->applied_index < goal_->commit_index) {
-      return NotYet(fmt::format("etcd has applied {} of {} Raft entries", own.status->applied_index,
-                                goal_->commit_index));
+      return NotYet(fmt::format("etcd has applied {} of {}", own.status->applied_index,
+                                Plural(goal_->commit_index, "# Raft entry", "# Raft entries")));
     }
     if (own.status->revision >= goal_->revision) return true;
     // The fields of one status are read at different moments, so a single one proves nothing.

@@ -178,16 +178,18 @@ class S3 : public Provider {
       listing.objects.push_back(std::move(oldest));
     }
     const auto say = [&](std::size_t count, std::string_view what) {
-      if (count > 0) listing.notes.push_back(fmt::format("{} objects were {}", count, what));
+      if (count > 0)
+        listing.notes.push_back(
+            fmt::format("{} {}", Plural(count, "# object was", "# objects were"), what));
     };
-    say(deleted, fmt::format("deleted; etcd-rescue uses their versions that remain in the bucket{}",
+    say(deleted, fmt::format("deleted; etcd-rescue uses the versions that remain in the bucket{}",
                              may_read_tags ? ""
                                            : " (the credentials are not allowed to read the tags "
                                              "that mark backups as excluded)"));
-    say(replaced, "overwritten; their original versions are used");
+    say(replaced, "overwritten; the original versions are used");
     say(renewed,
-        "overwritten; their latest versions are used, and older versions remain in the bucket");
-    say(gone, "deleted; those objects are ignored, although the bucket still has their versions");
+        "overwritten; the latest versions are used, and older versions remain in the bucket");
+    say(gone, "deleted; deleted objects are ignored, although the bucket still has their versions");
     return listing;
   }
 };

@@ -132,10 +132,12 @@ Status DeletedObjects::ChoosePrefix() {
   const auto is_usual = [](const std::string& it) { return kubernetes::PrefixIn(it) == it; };
   if (seen_prefixes_.empty() || std::ranges::any_of(seen_prefixes_, is_usual)) return {};
   if (seen_prefixes_.size() > 1) {
-    return Fail(ErrorKind::kUsage, "several-clusters",
-                fmt::format("this etcd stores {} Kubernetes clusters: {}", seen_prefixes_.size(),
-                            Printable(fmt::format("{}", fmt::join(seen_prefixes_, " ")), 400)),
-                "choose one with --etcd-prefix");
+    return Fail(
+        ErrorKind::kUsage, "several-clusters",
+        fmt::format("this etcd stores {}: {}",
+                    Plural(seen_prefixes_.size(), "# Kubernetes cluster", "# Kubernetes clusters"),
+                    Printable(fmt::format("{}", fmt::join(seen_prefixes_, " ")), 400)),
+        "choose one with --etcd-prefix");
   }
   prefix_ = *seen_prefixes_.begin();
   return ReadWal();

@@ -26,7 +26,7 @@ TEST_CASE("ACustomPrefixIsDetectedAndSeveralMustBeChosenFrom") {
   CHECK(cluster.Find("/b").value()->objects.empty());
   cluster.prefix = "/registry/";
   cluster.Wait(2);
-  CHECK(Printed(cluster.Plan()).contains("1 deletions outside /registry/"));
+  CHECK(Printed(cluster.Plan()).contains("1 deletion outside /registry/"));
   CHECK_FALSE(NothingMissing(cluster.Plan().missing).contains("Nothing"));
 }
 

@@ -29,7 +29,8 @@ void ListCommands(report::TextLines& lines, const char* label, report::TextLines
   if (const std::size_t count = commands.size(); count > kMaxListedCommands && !verbose) {
     commands.resize(kMaxListedCommands);
     commands.push_back(
-        fmt::format("and {} more commands (use -v to list them)", count - kMaxListedCommands));
+        fmt::format("and {} (use -v to list all)",
+                    Plural(count - kMaxListedCommands, "# more command", "# more commands")));
   }
   report::List(lines, label, commands);
 }
@@ -43,10 +44,9 @@ report::TextLines ListObjects(const RestorePlan& plan, bool offers, const Listin
                 is_from_copy ? "--all" : fmt::format("--incident {}", plan.incident),
                 options.older ? " --older" : "");
     if (!plan.waiting.empty()) {
-      report::Row(lines, "",
-                  "then run the same command again to restore {} objects that need their CRD or "
-                  "owner first",
-                  plan.waiting.size());
+      report::Row(lines, "", "then run the same command again to restore {} {} CRD or owner first",
+                  Plural(plan.waiting.size(), "# object that needs", "# objects that need"),
+                  Plural(plan.waiting.size(), "its", "their"));
     }
   }
   ListCommands(lines, "then", plan.missing.then, options.verbose);

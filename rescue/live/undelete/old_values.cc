@@ -96,7 +96,7 @@ Status ForEachRecordBeside(const FileView& data, std::string_view path, std::uin
     if (*damaged) {
       return Fail(ErrorKind::kDataDamaged, "backend-damaged",
                   fmt::format("cannot list the keys in {}: the database is corrupt", path),
-                  "run `etcd-rescue check` for details");
+                  "run the `check` command on this data for details");
     }
     most = std::min(2 * most, kMostAtOnce);
     for (auto& kept : piece) take(std::move(kept));

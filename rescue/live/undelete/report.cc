@@ -65,7 +65,7 @@ std::string DescribeGroup(std::span<const MissingObject* const> members) {
   const auto count = [&](ObjectState state) {
     return std::ranges::count(members, state, &MissingObject::state);
   };
-  std::string text = fmt::format("{} objects, ", members.size());
+  std::string text = fmt::format("{}, ", Plural(members.size(), "# object", "# objects"));
   const bool is_from_copy = members.front()->is_from_copy;
   const std::string last = is_from_copy ? "only in the copy" : "in their latest version";
   if (count(ObjectState::kLast) == std::ssize(members)) return text + "all " + last;
@@ -266,12 +266,12 @@ void FinishListing(Missing& missing, const LostValues& values, std::string_view 
         "check");
   }
   if (missing.scope.other_deletions > 0 && !missing.scope.is_selection) {
-    missing.notes.push_back(
-        fmt::format("{} deletions outside {} are not listed, such as {}: use --etcd-prefix for "
-                    "another cluster, or "
-                    "--prefix for plain keys",
-                    missing.scope.other_deletions, Printable(missing.scope.prefix),
-                    Printable(missing.scope.other_example)));
+    missing.notes.push_back(fmt::format(
+        "{} outside {} {} not listed, such as {}: use --etcd-prefix for another cluster, or "
+        "--prefix for plain keys",
+        Plural(missing.scope.other_deletions, "# deletion", "# deletions"),
+        Printable(missing.scope.prefix), Plural(missing.scope.other_deletions, "is", "are"),
+        Printable(missing.scope.other_example)));
   }
 }
 

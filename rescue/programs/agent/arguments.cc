@@ -2,6 +2,8 @@
 
 #include <charconv>
 
+#include "rescue/common/base/text_encoding.h"
+
 namespace rescue::agent {
 namespace {
 
@@ -21,23 +23,37 @@ Result<std::chrono::seconds> ParseSeconds(std::string_view text) {
   return BadArguments("not a number of seconds: " + Printable(text, 40));
 }
 
+std::vector<std::string> OptionsOf(Verb verb) {
+  if (verb == Verb::kWizard) return {"--console", "--after"};
+  if (verb == Verb::kRun) return {"--console", "--job", "--wait-for-disk"};
+  if (verb == Verb::kServe) return {"--console", "--port"};
+  if (verb == Verb::kFetchJob) return {"--to"};
+  return {};
+}
+
+// The message omits a value after '=', which may be a secret.
+std::unexpected<Error> UnknownArgument(std::string_view what, std::string_view word,
+                                       const std::vector<std::string>& known) {
+  const std::string_view name = word.substr(0, word.find('='));
+  const std::string closest = Closest(name, known);
+  return BadArguments(fmt::format("unknown {}: {}{}{}", what, Printable(name, 40),
+                                  name == word ? "" : "=...",
+                                  closest.empty() ? "" : "; did you mean " + closest + "?"));
+}
+
 Status TakeOption(std::string_view name, std::string_view value, Arguments& arguments) {
-  const Verb verb = arguments.verb;
-  const bool has_consoles = verb == Verb::kWizard || verb == Verb::kRun || verb == Verb::kServe;
-  if (name == "--console" && has_consoles) {
+  if (name == "--console") {
     arguments.consoles.emplace_back(value);
-  } else if (name == "--after" && verb == Verb::kWizard) {
+  } else if (name == "--after") {
     arguments.after = value;
-  } else if (name == "--job" && verb == Verb::kRun) {
+  } else if (name == "--job") {
     arguments.jobs.emplace_back(value);
-  } else if (name == "--wait-for-disk" && verb == Verb::kRun) {
+  } else if (name == "--wait-for-disk") {
     ASSIGN_OR_RETURN(arguments.wait_for_disk, ParseSeconds(value));
-  } else if (name == "--port" && verb == Verb::kServe) {
+  } else if (name == "--port") {
     arguments.port = value;
-  } else if (name == "--to" && verb == Verb::kFetchJob) {
+  } else if (name == "--to") {
     arguments.to = value;
-  } else {
-    return BadArguments("unknown option for this command: " + Printable(name, 40));
   }
   return {};
 }
@@ -48,14 +64,16 @@ Result<Arguments> ParseArguments(std::span<const std::string_view> words) {
   if (words.empty()) return BadArguments("no command was given");
   const auto* const verb = std::ranges::find(kVerbs, words.front());
   if (verb == std::end(kVerbs)) {
-    return BadArguments("unknown command: " + Printable(words.front(), 40));
+    return UnknownArgument("command", words.front(), {std::begin(kVerbs), std::end(kVerbs)});
   }
   Arguments arguments;
   arguments.verb = static_cast<Verb>(verb - std::begin(kVerbs));
+  const std::vector<std::string> options = OptionsOf(arguments.verb);
   for (std::size_t i = 1; i < words.size(); i += 2) {
-    if (i + 1 == words.size()) {
-      return BadArguments("expected an option and its value, but found " + Printable(words[i], 40));
+    if (!compat::Contains(options, words[i])) {
+      return UnknownArgument("option for this command", words[i], options);
     }
+    if (i + 1 == words.size()) return BadArguments(fmt::format("{} requires a value", words[i]));
     RETURN_IF_ERROR(TakeOption(words[i], words[i + 1], arguments));
   }
   if (arguments.verb == Verb::kRun && arguments.jobs.empty()) {

@@ -35,6 +35,12 @@ TEST_CASE("TheAgentRejectsTheToolboxsCommandsAndBadOptions") {
   }
 }
 
+TEST_CASE("TheAgentSuggestsWhatWasMeant") {
+  CHECK(ParseLine("run --jbo a").error().message.ends_with("did you mean --job?"));
+  CHECK(ParseLine("wizrd").error().message.ends_with("did you mean wizard?"));
+  CHECK_FALSE(ParseLine("run --secret=hunter2").error().message.contains("hunter2"));
+}
+
 TEST_CASE("TheImageUsesEveryCommandOfTheAgent") {
   constexpr std::string_view kProgram = "/usr/bin/etcd-rescue-agent ";
   const auto repository = std::filesystem::path(__FILE__).parent_path() / "../../..";

@@ -45,6 +45,25 @@ int WriteAll(int fd, std::string_view text) {
   return 0;
 }
 
+// Prints the message once, and only one line that is labelled as the next step.
+void PrintErrorWithAdvice(const Error& error,
+                          const std::function<std::vector<report::AnswerLine>()>& advise,
+                          Console& talk) {
+  const std::vector<std::string> text = report::ToText(error);
+  // Finding the advice can take as long as planning.
+  talk.Line(text.front());
+  std::vector<report::AnswerLine> advice = advise();
+  const bool is_diagnosed = std::erase_if(advice, [&](const report::AnswerLine& line) {
+                              return line.label == "evidence" && line.text.text() == error.message;
+                            }) > 0;
+  const bool has_next = compat::Contains(advice, "next", &report::AnswerLine::label);
+  const bool next_has_sudo = has_next && is_diagnosed && error.code == "permission";
+  if (!error.hint.empty() && !next_has_sudo) {
+    talk.Line(has_next ? "  hint: " + error.hint.text() : text.back());
+  }
+  talk.Lines(report::ToText(advice));
+}
+
 }  // namespace
 
 void Console::Add(const std::string& device) {
@@ -145,7 +164,8 @@ void StageLines::Working(session::Stage stage, std::string_view object, std::uin
   console_.Line(line);
 }
 
-int Finish(const Status& status, bool has_written, const std::function<void(Console&)>& say) {
+int Finish(const Status& status, bool has_written, const std::function<void(Console&)>& say,
+           const std::function<std::vector<report::AnswerLine>()>& advise) {
   Console out(STDOUT_FILENO);
   Console talk(STDERR_FILENO);
   std::string lost;
@@ -166,7 +186,11 @@ int Finish(const Status& status, bool has_written, const std::function<void(Cons
     }
   }
   talk.Lines(SwapWarnings());
-  if (!end) talk.Lines(report::ToText(end.error()));
+  if (!status && advise) {
+    PrintErrorWithAdvice(status.error(), advise, talk);
+  } else if (!end) {
+    talk.Lines(report::ToText(end.error()));
+  }
   return end ? 0 : static_cast<int>(end.error().kind);
 }
 

@@ -69,10 +69,11 @@ class StageLines final : public session::Observer {
 
 // The end of a command: `say` writes to standard output, an error goes to standard error. Gives the
 // exit code. What could not be said is an error, unless the command has written data: its code says
-// what became of them.
+// what became of them. `advise` returns the lines that follow an error.
 int Finish(
     const Status& status, bool has_written = false,
-    const std::function<void(Console&)>& say = [](Console&) {});
+    const std::function<void(Console&)>& say = [](Console&) {},
+    const std::function<std::vector<report::AnswerLine>()>& advise = {});
 
 // What a process does before anything else, and before a secret comes into its memory.
 

@@ -28,6 +28,8 @@ if(RESCUE_TESTS)
                    ${PYTHON} ${PROJECT_SOURCE_DIR}/tests/checks/structure/auditors_test.py)
   add_labeled_test("toolbox: the README's installation steps work" unit
                    ${python} ${PROJECT_SOURCE_DIR}/tests/suites/release/install_test.py)
+  add_labeled_test("toolbox: no message has a count before a fixed plural" unit
+                   ${python} ${PROJECT_SOURCE_DIR}/tests/checks/wording/plurals_test.py)
   set(job_schema "toolbox: the job's schema and run --check say the same")
   add_labeled_test(${job_schema} unit ${python} ${PROJECT_SOURCE_DIR}/rescue/repair/unattended/job_schema_test.py
                    ${program} $<TARGET_FILE:check-jobs>)

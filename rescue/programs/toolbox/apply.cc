@@ -43,17 +43,28 @@ Status TakePlan(RescueWords& words, std::vector<std::string>& line) {
 
 struct ApplyCommand {
   RescueWords words;
+  bool dry_run = false;
 
   void Declare(CLI::App& command) {
     words.Declare(command, kPlanOptions | session::Option::kApproval);
     words.AddYes(command,
                  "do not ask for confirmation; at worst, the wrong directory or disk is changed "
                  "and you must run undo");
+    command.add_flag("--dry-run", dry_run,
+                     "only show the plan, even with --yes; this is the same as the plan command");
   }
   int Run(Typed typed) const {
     RescueWords complete = words;
+    const std::vector<std::string> original = typed.words;
     complete.plan_file = TakePlan(complete, typed.words);
-    return Converse(session::Command::kApply, complete, typed);
+    // An option whose value was forgotten takes --dry-run as its value.
+    if (!dry_run && !compat::Contains(original, "--dry-run")) {
+      return Converse(session::Command::kApply, complete, typed);
+    }
+    complete.yes = false;
+    if (typed.words != original)
+      complete.apply_plan_file = CommandsForSameData(typed, original).apply;
+    return Converse(session::Command::kPlan, complete, typed);
   }
 };
 
@@ -63,9 +74,9 @@ const Command kApplyCommand = {.name = "apply",
                                .help = "recover this member, or restore a backup with --from",
                                .examples = R"(
   etcd-rescue apply /var/lib/etcd
-  etcd-rescue apply plan.json
   etcd-rescue apply /var/lib/etcd --from snapshot.db
-  etcd-rescue apply --disk auto --strategy restore --from LABEL=BACKUP:/etcd-main --yes)",
+  etcd-rescue apply --disk auto --strategy restore --from LABEL=BACKUP:/etcd-main --yes
+To apply a plan that `plan --out plan.json` has saved, run `etcd-rescue apply plan.json`.)",
                                .declare = Own<ApplyCommand>};
 
 }  // namespace rescue::cli

@@ -85,21 +85,28 @@ struct CheckCommand {
       return std::pair(!one.status(), one.concerns());
     });
     const Status status = all.front().status() ? std::move(written) : all.front().status();
-    const int code = Finish(status, /*has_written=*/false, [&](Console& out) {
-      std::vector<nlohmann::json> documents;
-      for (const CheckedEtcd& one : all) {
-        const bool is_first = &one == &all.front();
-        if (places.json) {
-          documents.push_back(JsonOfCheck(one, is_first ? status : one.status()));
-          continue;
-        }
-        if (!is_first) out.Line("");
-        if (all.size() > 1) out.Line(Printable(one.directory, 400) + ":");
-        if (one.ready) out.Lines(report::ToText(check::Answer(*one.ready), out.emphasis()));
-        if (!one.ready && !is_first) out.Lines(report::ToText(one.ready.error()));
-      }
-      if (places.json) out.Line(JsonText(WithOtherEtcds(std::move(documents))));
-    });
+    // The error is not repeated if the answer gives it as the evidence for a cause.
+    const auto& worst = all.front().ready;
+    const bool is_in_answer =
+        !places.json && worst && worst->error &&
+        compat::Contains(worst->diagnosis.causes, worst->error->message, &causes::Cause::evidence);
+    const int code =
+        Finish(is_in_answer ? Status() : status, /*has_written=*/false, [&](Console& out) {
+          std::vector<nlohmann::json> documents;
+          for (const CheckedEtcd& one : all) {
+            const bool is_first = &one == &all.front();
+            if (places.json) {
+              documents.push_back(JsonOfCheck(one, is_first ? status : one.status()));
+              continue;
+            }
+            if (!is_first) out.Line("");
+            if (all.size() > 1) out.Line(Printable(one.directory, 400) + ":");
+            if (one.ready) out.Lines(report::ToText(check::Answer(*one.ready), out.emphasis()));
+            if (!one.ready && !is_first) out.Lines(report::ToText(one.ready.error()));
+          }
+          if (places.json) out.Line(JsonText(WithOtherEtcds(std::move(documents))));
+        });
+    if (is_in_answer) return static_cast<int>(status.error().kind);
     return code == 0 && all.front().concerns() > 0 ? 1 : code;
   }
 

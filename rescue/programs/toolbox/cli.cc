@@ -10,7 +10,8 @@
 #include "rescue/common/base/text_encoding.h"
 #include "rescue/live/local/remote_mounts.h"
 #include "rescue/programs/shared/output.h"
-#include "rescue/programs/toolbox/suggestions.h"
+#include "rescue/programs/toolbox/corrections.h"
+#include "rescue/programs/toolbox/usage_error.h"
 #include "rescue/programs/toolbox/words.h"
 #include "rescue/repair/report/report.h"
 
@@ -21,19 +22,25 @@ constexpr const char* kFooter = R"(
 Run `etcd-rescue help COMMAND` for a command's options and examples.
 
 Exit codes:
-  0 success, or nothing to do    6 data too corrupt for the chosen strategy
-  1 other error                  7 refused: in use, no space, not confirmed
-  2 usage error                  8 apply failed and was rolled back
-  3 disk not found or ambiguous  9 unfinished undo journal found
-  4 cannot unlock the disk      10 verification failed after apply
-  5 LUKS header or volume rejected)";
+   0 success, or nothing to do
+   1 diagnose or check found a problem, or an error that has no other code
+   2 usage error
+   3 disk not found or ambiguous
+   4 cannot unlock the disk
+   5 LUKS header or volume rejected
+   6 data too corrupt for the chosen strategy
+   7 refused: in use, no space, not confirmed
+   8 apply failed and was rolled back
+   9 unfinished undo journal found
+  10 verification failed after apply)";
 
 // Returns the first help screen: the diagnosis, then the commands that repair.
 std::string Overview() {
   const auto line = [](const Command& command) {
     return fmt::format("  etcd-rescue {:<9} {}\n", command.name, command.help);
   };
-  std::string text = "Start here:\n" + line(kDiagnoseCommand) + "\nThen repair:\n";
+  std::string text = "Usage: etcd-rescue COMMAND [OPTIONS] [DIRECTORY]\n\nStart here:\n" +
+                     line(kDiagnoseCommand) + "\nThen repair:\n";
   for (const Command& command : {kPlanCommand, kApplyCommand, kUndoCommand, kNextCommand,
                                  kRejoinCommand, kDeletedCommand, kWizardCommand}) {
     text += line(command);
@@ -41,22 +48,6 @@ std::string Overview() {
   return text +
          "\nRun `etcd-rescue help COMMAND` for a command's options and examples.\n"
          "Run `etcd-rescue --help-all` for all commands and the exit codes.";
-}
-
-// Returns the error message if the arguments do not begin with a command or an option.
-std::optional<std::vector<std::string>> UnknownCommand(const CLI::App& app,
-                                                       const std::vector<std::string>& arguments) {
-  if (auto suggestion = SuggestCommands(arguments); !suggestion.empty()) return suggestion;
-  std::vector<std::string> names;
-  for (const auto* command : app.get_subcommands([](const CLI::App*) { return true; })) {
-    names.push_back(command->get_name());
-  }
-  const std::string& name = arguments.front();
-  if (name.starts_with('-') || compat::Contains(names, name)) return std::nullopt;
-  const std::string closest = Closest(name, names);
-  return std::vector{fmt::format("error: unknown command \"{}\"; {}", Printable(name, 40),
-                                 closest.empty() ? "run `etcd-rescue help` to list the commands"
-                                                 : fmt::format("did you mean {}?", closest))};
 }
 
 // --peer-url takes several, and would take the directory behind them, too.
@@ -112,7 +103,8 @@ class Help final : public CLI::Formatter {
                         CLI::AppFormatMode mode) const override {
     if (all_) return Formatter::make_help(app, std::move(name), mode);
     if (app->get_parent() == nullptr) return Overview() + "\n";
-    std::string lines = app->get_description() + "\n\n";
+    std::string lines =
+        fmt::format("{}\n{}\n", app->get_description(), Trimmed(make_usage(app, name)));
     std::string output;  // how it is said comes last
     for (const CLI::Option* const option : app->get_options()) {
       if (option->get_group().empty() || option->get_group().starts_with(kForExperts) ||
@@ -225,21 +217,14 @@ Status RefuseStandIns(const CLI::App& app) {
   return {};
 }
 
-// What is wrong with what was typed; where something is missing, a line that has it.
-std::string Complaint(const CLI::App* command, const CLI::Error& error) {
-  std::string name;
-  while (!command->get_subcommands().empty()) {
-    command = command->get_subcommands().front();
-    name += " " + command->get_name();
+// Prints the error, and returns the exit code.
+int RejectUsage(const UsageError& error, const std::vector<std::string>& typed) {
+  if (compat::Contains(typed, "--json")) {
+    const auto document = report::FrameJson(OptionName(typed.front()), Fail(AsError(error)));
+    Console(STDOUT_FILENO).Line(JsonText(document));
   }
-  std::string hint = fmt::format("run `etcd-rescue help{}` for usage", name);
-  const std::string examples = command->get_footer();
-  const std::size_t first = examples.find("\n  etcd-rescue ");
-  if (error.get_name() == "RequiredError" && first != std::string::npos) {
-    const std::size_t begin = first + 3;
-    hint = "follow this example: " + examples.substr(begin, examples.find('\n', begin) - begin);
-  }
-  return fmt::format("error: {}\n  what next: {}\n", error.what(), hint);
+  Console(STDERR_FILENO).Lines(UsageLines(error));
+  return static_cast<int>(ErrorKind::kUsage);
 }
 
 }  // namespace
@@ -260,25 +245,16 @@ int Main(int argc, const char* const* argv, std::string_view commit) {
                                "supports data directories and backups{}",
                                RESCUE_VERSION, commit.empty() ? "" : fmt::format(" ({})", commit),
                                kIsOneFile ? "" : ", encrypted disks and TPMs"));
-  app.failure_message(Complaint);
   std::function<int(const Typed&)> chosen;
   Declare(app, all, chosen);
   const std::string& first = typed.front();
-  if (const auto unknown = UnknownCommand(app, typed)) {
-    Console(STDERR_FILENO).Lines(*unknown);
-    return static_cast<int>(ErrorKind::kUsage);
-  }
+  if (const auto unknown = FindUnknownCommand(app, typed)) return RejectUsage(*unknown, typed);
   const bool as_json = compat::Contains(typed, "--json");
   try {
     app.parse(std::vector<std::string>(typed.rbegin(), typed.rend()));
   } catch (const CLI::ParseError& error) {
-    if (error.get_exit_code() != 0 && as_json) {
-      Console(STDOUT_FILENO)
-          .Line(JsonText(report::FrameJson(first, Fail(ErrorKind::kUsage, "usage", error.what(),
-                                                       "run `etcd-rescue help` for usage"))));
-      return static_cast<int>(ErrorKind::kUsage);
-    }
-    if (app.exit(error) != 0) return static_cast<int>(ErrorKind::kUsage);
+    if (error.get_exit_code() != 0) return RejectUsage(ExplainParseError(app, typed, error), typed);
+    app.exit(error);  // prints the help or the version
     return std::cout.flush() ? 0 : static_cast<int>(ErrorKind::kOther);
   }
   if (const Status meant = RefuseStandIns(app); !meant) {

@@ -67,6 +67,32 @@ TEST_CASE("SlipsOfTheHandAreForgiven") {
   CHECK(member.errors.find("did you mean " + unpacked.data()) != std::string::npos);
 }
 
+TEST_CASE("ADryRunOfApplyIsPlan") {
+  const Unpacked unpacked;
+  const std::string data = unpacked.data();
+  const std::string file = data + ".json";
+  const Bytes before = rescue::testing::ReadFileBytes(data + "/member/snap/db");
+  const auto dry = RunProgram({"apply", data, "--dry-run", "--yes", "--bump-revision=0"});
+  CHECK(dry.status == 0);
+  CHECK(dry.output == RunProgram({"plan", data, "--bump-revision=0"}).output);
+  CHECK(testing::Parsed(RunProgram({"apply", data, "--dry-run", "--yes", "--json"}))["command"] ==
+        "plan");
+  // A plan file implies --yes.
+  REQUIRE(RunProgram({"plan", data, "--strategy", "restore", "--out", file}).status == 0);
+  CHECK(
+      RunProgram({"apply", file, "--dry-run"}).output.contains("etcd-rescue apply " + file + "\n"));
+  RunProgram({"apply", data, "--strategy", "restore", "--name", "--dry-run", "--yes"});
+  CHECK_FALSE(fs::exists(data + ".etcd-rescue"));
+  CHECK(Equal(before, rescue::testing::ReadFileBytes(data + "/member/snap/db")));
+}
+
+TEST_CASE("KeysTakesTheStartKeyUnderBothNames") {
+  const Unpacked unpacked;
+  for (const char* const option : {"--start-key", "--from"}) {
+    CHECK(RunProgram({"keys", unpacked.data(), option, "~"}).output.starts_with("0 keys"));
+  }
+}
+
 // For somebody at three in the morning.
 TEST_CASE("TheAnswerIsShortAndHasNoIdsAndEndsWithWhatToType") {
   const Unpacked unpacked;

@@ -37,7 +37,7 @@ std::string RepeatArguments(const Typed& line, const std::vector<std::string>& w
     const bool has_value =
         option != nullptr && option->get_items_expected_max() > 0 && name == words[i];
     const bool says_how = name == "--yes" || name == "--json" || name == "--quick" ||
-                          name == "-v" || name == "--verbose";
+                          name == "-v" || name == "--verbose" || name == "--dry-run";
     const bool decided = option != nullptr && IsReplaced(name, way);
     const bool keep =
         !says_how && !decided && (option == nullptr || other->get_option_no_throw(name) != nullptr);
@@ -230,9 +230,9 @@ class Conversation {
     if (is_damaged && LacksOnlyConsent(WholeCommands(status.error()))) {
       return SayPlanThatNeedsConsent(status.error());
     }
-    const int code = Finish(status, may_write_, [&](Console& out) { Say(status, out); });
-    if (!status && !json_) talk_.Lines(report::ToText(WhatNextOrCure(status.error())));
-    return code;
+    return Finish(
+        status, may_write_, [&](Console& out) { Say(status, out); },
+        [&] { return json_ ? std::vector<report::AnswerLine>() : WhatNextOrCure(status.error()); });
   }
 
  private:
@@ -290,7 +290,8 @@ Status Conversation::Work() {
   if (request_->disk) request_->disk->unlocked = &unlocked_;
   session::ChangeRequest& change = request_->change;
   change.recommend = change.backup.from.empty()
-                         ? command_ == session::Command::kPlan && !words_.has_strategy
+                         ? command_ == session::Command::kPlan && !words_.has_strategy &&
+                               change.confirmed_plan.empty()
                          : is_person_;
   change.advise = json_ && only_shows_ && change.backup.from.empty();
   if (may_write_ && asks_) {
@@ -405,6 +406,10 @@ std::vector<report::AnswerLine> Conversation::WhatNext(const Error& error) {
   const bool plans = command_ == session::Command::kPlan;
   if (error.code == "unfinished-journal" || outcome_.applied)
     return {{"next", words_.next.undo, true}};
+  if (command_ == session::Command::kUndo && error.code == "changed-since" &&
+      !outcome_.journals.empty() && !report::CheckUndo(outcome_)) {
+    return {{"next", words_.next.way, true}};
+  }
   if (words_.is_guess && error.code == "no-target" && command_ == session::Command::kApply) {
     RescueWords named = words_;
     named.is_guess = false;
@@ -536,6 +541,7 @@ int Converse(session::Command command, RescueWords words, const Typed& typed) {
   words.has_strategy = strategy != nullptr && strategy->count() > 0;
   words.next = CommandsForSameData(typed, line);
   words.places.request.disk_words = WordsForSameData(typed, line);
+  if (!words.apply_plan_file.empty()) words.next.apply = words.apply_plan_file;
   if (!words.out.empty()) words.next.apply.clear();  // the file is for that
   words.without = [&](const char* verb, std::span<const CommandOption> way) {
     return Repeat(typed, line, verb, way);

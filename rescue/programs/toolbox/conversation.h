@@ -13,10 +13,11 @@ struct RescueWords {
   std::string hash_at;  // "81234" or "81234:80000"
   std::string out;      // a file for the plan
   bool yes = false;
-  bool has_strategy = false;  // it was named
-  bool is_guess = false;      // nobody has named the place: --yes does not take it
-  Status plan_file;           // `apply FILE`: whether that could be read
-  report::NextCommands next;  // for the same data
+  bool has_strategy = false;    // it was named
+  bool is_guess = false;        // nobody has named the place: --yes does not take it
+  Status plan_file;             // `apply FILE`: whether that could be read
+  std::string apply_plan_file;  // after its dry run, the command that applies that file
+  report::NextCommands next;    // for the same data
   // Returns `verb` for the same data, without the typed options that `options` replace.
   std::function<std::string(const char* verb, std::span<const CommandOption> options)> without;
 

@@ -175,7 +175,8 @@ struct DeletedCommand {
     if (!version.empty() && (places.json || (!prefix && selector.names.size() != 1))) {
       return Fail(ErrorKind::kUsage, "not-one-key",
                   "--at requires the name of exactly one object, and cannot be used with --json",
-                  "list an object's versions with `etcd-rescue deleted NAMESPACE/NAME --older`");
+                  fmt::format("list an object's versions with `{} NAMESPACE/NAME --older`",
+                              RepeatedCommand()));
     }
     return {};
   }
@@ -346,8 +347,9 @@ struct DeletedCommand {
                     names.empty() ? "this selection" : names),
         !missing.gaps.empty()
             ? missing.gaps.front()
-            : "run `etcd-rescue deleted` to list the known deletions; add --from to search a "
-              "snapshot too, or --older to list the earlier versions of an existing object");
+            : "run `" + RepeatedCommand() +
+                  "` to list the known deletions; add --from to search a "
+                  "snapshot too, or --older to list the earlier versions of an existing object");
   }
 
   // Standard output has only the documents for kubectl. Everything else goes to standard error.
@@ -356,7 +358,8 @@ struct DeletedCommand {
       Console talk(STDERR_FILENO);
       WriteDocuments(plan.documents, out);
       if (!plan.waiting.empty() && !plan.documents.empty()) {
-        talk.Line(fmt::format("Repeat this command for {} more objects: {}", plan.waiting.size(),
+        talk.Line(fmt::format("Repeat this command for {}: {}",
+                              Plural(plan.waiting.size(), "# more object", "# more objects"),
                               plan.waiting.front()));
       }
       if (plan.missing.proves_nothing_missing()) talk.Line(undelete::NothingMissing(plan.missing));
@@ -384,9 +387,9 @@ struct DeletedCommand {
     }
     if (hidden == 0) return;
     Console(STDERR_FILENO)
-        .Line(fmt::format("{} Secrets were not printed to the terminal. Redirect the output, or "
-                          "add --show-secrets.",
-                          hidden));
+        .Line(fmt::format(
+            "{} not printed to the terminal. Redirect the output, or add --show-secrets.",
+            Plural(hidden, "# Secret was", "# Secrets were")));
   }
 
   int PrintValue(std::string_view key, ByteView value) const {
@@ -476,8 +479,9 @@ struct DeletedCommand {
       }
       if (!show_value || values.size() == 1) return {};
       return Fail(ErrorKind::kUsage, "not-one-key",
-                  fmt::format("--value requires exactly one key, but {} deleted keys start with {}",
-                              values.size(), Printable(*prefix)),
+                  fmt::format("--value requires exactly one key, but {} with {}",
+                              Plural(values.size(), "# deleted key starts", "# deleted keys start"),
+                              Printable(*prefix)),
                   "give the full key with --prefix, or write all values with --to DIR; to list the "
                   "versions of an existing key, use --older without --value");
     });

@@ -12,7 +12,7 @@ struct KeysCommand {
   std::uint64_t revision = 0;          // 0: the latest
   std::optional<std::uint64_t> limit;  // 0: none
   std::string prefix;
-  std::string from;
+  std::string start_key;
   bool values = false;
   bool usage = false;
 
@@ -21,7 +21,7 @@ struct KeysCommand {
     AddRevision(command, revision, "show the keys as of this revision; default: the latest");
     command.add_option("--prefix", prefix, "show only keys that start with this prefix")
         ->type_name("KEY");
-    command.add_option("--from", from, "start the list at this key")->type_name("KEY");
+    command.add_option("--start-key", start_key, "start the list at this key")->type_name("KEY");
     command
         .add_option("--limit", limit,
                     "show at most this many keys (0 means no limit); default: 20 on a terminal, "
@@ -33,7 +33,11 @@ struct KeysCommand {
         .add_flag("--usage", usage,
                   "show what uses space in the database; counts keys and bytes for each prefix, or "
                   "for each directory under --prefix, and works while etcd is running")
-        ->excludes("--values", "--rev", "--from");
+        ->excludes("--values", "--rev", "--start-key");
+    Group(command, "Selection", /*for_experts=*/true);
+    command.add_option("--from", start_key, "the former name of --start-key")
+        ->type_name("KEY")
+        ->excludes("--usage", "--start-key");
   }
   int Run(const Typed&) const {
     if (usage) {
@@ -55,7 +59,7 @@ struct KeysCommand {
     ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(file));
     const bool is_screen = !places.json && ::isatty(STDOUT_FILENO) == 1;
     const etcd::RangeRequest wanted{.prefix = prefix,
-                                    .from = from,
+                                    .from = start_key,
                                     .limit = limit.value_or(is_screen ? kKeysOnAScreen : 0),
                                     .revision = revision,
                                     .values = values};
@@ -72,7 +76,7 @@ const Command kKeysCommand = {.name = "keys",
                               .examples = R"(
   etcd-rescue keys /var/lib/etcd --prefix /registry/pods/ --limit 20
   etcd-rescue keys /var/lib/etcd --prefix /registry/secrets/ --rev 81234
-  etcd-rescue keys snapshot.db --from /registry/m --values --json
+  etcd-rescue keys snapshot.db --start-key /registry/m --values --json
   etcd-rescue keys /var/lib/etcd --usage
 Bytes that are not printable are shown as \xNN. With --json, keys and values are base64-encoded.)",
                               .declare = Own<KeysCommand>};

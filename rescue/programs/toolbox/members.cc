@@ -14,8 +14,10 @@ struct MembersCommand {
         const auto audit = etcd::AuditMembership(findings);
         found.Take(audit);
         if (!places.verbose) found.lines = report::Brief(audit);
-        return fmt::format("{} members in {} membership sources, {} differences", audit.rows.size(),
-                           audit.places.size(), audit.differences.size());
+        return fmt::format(
+            "{} in {}, {}", Plural(audit.rows.size(), "# member", "# members"),
+            Plural(audit.places.size(), "# membership source", "# membership sources"),
+            Plural(audit.differences.size(), "# difference", "# differences"));
       });
     });
   }

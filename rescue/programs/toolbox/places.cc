@@ -4,6 +4,7 @@
 
 #include <filesystem>
 
+#include "rescue/common/base/command.h"
 #include "rescue/common/base/linked_files.h"
 #include "rescue/live/local/directories.h"
 #include "rescue/live/local/remote_mounts.h"
@@ -59,6 +60,34 @@ std::string PlanBackup(const node::DataSearch& search, const std::string& from) 
                      directory.empty() ? "DIR" : ShellWord(directory), from);
 }
 
+// Returns the command for a backup that was typed in place of a directory, as etcdutl takes it.
+std::string PlanFromFile(const PlaceWords& words, const std::string& file) {
+  std::string target;
+  for (const std::string& directory : words.directories) {
+    if (directory == file) continue;
+    target += (directory.starts_with('-') ? " --data-dir=" : " ") + ShellWord(directory);
+  }
+  std::string command =
+      target.empty() && words.disks.empty()
+          ? PlanBackup(live::SearchMachine().value_or(node::DataSearch()), ShellWord(file))
+          : fmt::format("etcd-rescue plan{} --from {}", target, ShellWord(file));
+  command +=
+      FormatOptions("--disk", words.disks) + FormatOptions("--wal-dir", words.log_directories);
+  session::Request typed = words.request;
+  session::Request defaults = PlaceWords().request;
+  for (const session::Option& option : session::AllOptions()) {
+    if (!option.Is(session::Option::kOfPlan | session::Option::kJournal) ||
+        option.name == "peer-url")
+      continue;
+    const session::Slot slot = option.slot(typed);
+    const std::string value = session::OptionText(slot);
+    if (value == session::OptionText(option.slot(defaults))) continue;
+    command += fmt::format(" --{}", option.name);
+    if (!std::holds_alternative<bool*>(slot)) command += " " + ShellWord(value);
+  }
+  return command + FormatOptions("--peer-url", typed.change.options.peer_urls);
+}
+
 // Returns what to do on a machine without data.
 std::string OfferBackup(const node::DataSearch& search) {
   const std::optional<node::Layout>& place = search.awaited;
@@ -94,7 +123,8 @@ Result<std::string> OfferPlaces(const std::string& backup) {
   }
   if (found.empty()) return OfferBackup(search);
   if (found.size() == 1) {
-    return fmt::format("specify the data directory; this machine has one at {}", found.front());
+    return fmt::format("specify the data directory; this machine has one at {}",
+                       ShellWord(found.front()));
   }
   // Recovering one member after the other would make a cluster of each.
   if (node::FindClusters(found).size() < found.size()) {
@@ -260,10 +290,8 @@ Result<std::vector<session::Request>> MakeRequests(const PlaceWords& words) {
     if (std::filesystem::is_regular_file(directory, error)) {
       return NoTarget(
           directory + " is a file, not a data directory",
-          fmt::format(
-              "specify the directory that contains member/; if the file is a backup, run: {}",
-              PlanBackup(live::SearchMachine().value_or(node::DataSearch()),
-                         ShellWord(directory))));
+          "specify the directory that contains member/; if the file is a backup, run: " +
+              PlanFromFile(words, directory));
     }
     requests.push_back(common);
     requests.back().data_directory = directory;

@@ -56,6 +56,7 @@ struct RejoinCommand {
  private:
   Status Confirm(const rejoin::Outcome& outcome) const;
   std::string Repeated(const Typed& typed) const;
+  Steps StepsAfter(const Error& error, const rejoin::Outcome& outcome) const;
   bool asks() const {
     return !yes && !json && ::isatty(STDIN_FILENO) == 1 && ::isatty(STDOUT_FILENO) == 1;
   }
@@ -139,6 +140,20 @@ std::string RejoinCommand::Repeated(const Typed& typed) const {
   return yes || asks() || dry_run ? line : line + " --yes";
 }
 
+// Returns the error's steps, in which a diagnosis on this machine names the typed directory.
+Steps RejoinCommand::StepsAfter(const Error& error, const rejoin::Outcome& outcome) const {
+  Steps steps = error.steps;
+  if (request.data_directory.empty() || outcome.diagnose.empty()) return steps;
+  if (steps.empty() && error.code == "only-member") steps.push_back({.action = Action::kDiagnose});
+  for (Step& step : steps) {
+    if (step.action == Action::kDiagnose && step.place == StepPlace() &&
+        step.command.target.empty()) {
+      step.command = outcome.diagnose;
+    }
+  }
+  return steps;
+}
+
 int RejoinCommand::Run(const Typed& typed) const {
   rejoin::Request complete = request;
   complete.command = Repeated(typed);
@@ -173,17 +188,17 @@ int RejoinCommand::Run(const Typed& typed) const {
         {loses ? "override" : "next", Repeated(typed) + (loses ? " --accept-loss" : ""), true});
   } else {
     last = rejoin::DescribeKeptData(outcome);
-    report::SaySteps("next", status.error().steps, last);
+    report::SaySteps("next", StepsAfter(status.error(), outcome), last);
   }
-  const int code = Finish(status, outcome.has_begun, [&](Console& console) {
+  const auto print_result = [&](Console& console) {
     if (json) {
       console.Line(JsonText(rejoin::ToJson(outcome, status)));
     } else if (status) {
       console.Lines(report::ToText(last, console.emphasis()));
     }
-  });
-  if (!status && !json) talk.Lines(report::ToText(last));
-  return code;
+  };
+  if (json) last.clear();
+  return Finish(status, outcome.has_begun, print_result, [&] { return last; });
 }
 
 }  // namespace

@@ -12,9 +12,9 @@ struct SaveCommand {
     places.Declare(command);
     Group(command, "Backups");
     command.add_option("--out", out, "the snapshot file to create")->required()->type_name("FILE");
-    command.add_flag(
-        "--with-tail", with_tail,
-        "fail if the WAL has entries that the database lacks; a snapshot cannot include them");
+    command.add_flag("--with-tail", with_tail,
+                     "fail if the snapshot would miss the latest writes; a snapshot cannot include "
+                     "entries that exist only in the WAL");
     places.Add(command, session::Option::kReading);
     command.get_option("--quick")->group("Backups");
   }

@@ -17,7 +17,9 @@ Status ShowStatus(bool check, const ReadableFile& file, Found& found) {
   const auto verdict = read ? backup::VerdictOf(status.stored_digest, status.digest)
                             : backup::VerdictOf(read.error());
   found.document["verdict"] = backup::Name(verdict);
-  found.lines.push_back(fmt::format("{:<12} {}", "verdict", backup::Name(verdict)));
+  const bool is_unchecked = verdict == backup::Verdict::kNoTrailer && !status.check;
+  report::Row(found.lines, "verdict", "{}",
+              is_unchecked ? "not checked" : backup::Describe(verdict));
   RETURN_IF_ERROR(read);
   if (verdict == backup::Verdict::kTrailerZero) {
     return Fail(ErrorKind::kDataDamaged, "snapshot-hash-zero",
@@ -49,12 +51,12 @@ Status ShowDelta(const std::string& path, const backup::ObjectName& name, Found&
   object.object.path = path;
   if (!status) object.problem = status.error();
   found.document = backup::ToJson(object);
-  found.lines = {
-      fmt::format("{:<12} revisions {} to {}, created {}", "delta", name.start, name.last,
-                  backup::TimeText(name.created)),
-      fmt::format("{:<12} {}, including {} deletions", "events", object.events, object.deletions),
-      fmt::format("{:<12} {}", "verdict",
-                  status ? "intact: the SHA-256 checksum matches" : "CORRUPT")};
+  found.lines = {fmt::format("{:<12} revisions {} to {}, created {}", "delta", name.start,
+                             name.last, backup::TimeText(name.created)),
+                 fmt::format("{:<12} {}, including {}", "events", object.events,
+                             Plural(object.deletions, "# deletion", "# deletions")),
+                 fmt::format("{:<12} {}", "verdict",
+                             status ? "intact: the SHA-256 checksum matches" : "CORRUPT")};
   return status;
 }
 

@@ -2,14 +2,13 @@
 // or from other repair tools.
 #pragma once
 
-#include <span>
-#include <string>
-#include <vector>
+#include "rescue/programs/toolbox/usage_error.h"
 
 namespace rescue::cli {
 
-// Returns an error message that lists the commands to use instead, or no lines if the arguments
-// do not begin with such a command.
-std::vector<std::string> SuggestCommands(std::span<const std::string> arguments);
+// Returns the commands to use instead, each with the typed directory and the options that it takes.
+// Returns nullopt if `words` do not begin with such a command.
+std::optional<UsageError> SuggestCommands(const CLI::App& program,
+                                          std::span<const std::string> words);
 
 }  // namespace rescue::cli

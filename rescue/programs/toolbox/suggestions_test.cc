@@ -49,7 +49,13 @@ TEST_CASE("CommandsOfOtherToolsGetASuggestionAndAreNotRun") {
       {"member", {"members", "rejoin"}}};
   for (const auto& [typed, suggested] : cases) {
     INFO(typed);
-    const auto ran = RunProgram(WordsOf(typed + " " + unpacked.data() + " --yes"));
+    const auto with_data = RunProgram(WordsOf(typed + " " + unpacked.data() + " --yes"));
+    CHECK(ListedCommands(with_data.errors).size() == suggested.size());
+    for (const std::string& command : ListedCommands(with_data.errors)) {
+      CHECK(command.contains(unpacked.data()));
+      CHECK_FALSE(command.contains("--yes"));
+    }
+    const auto ran = RunProgram(WordsOf(typed));
     CHECK(ran.status == 2);
     CHECK(ran.output.empty());
     CHECK(ran.errors.starts_with(fmt::format("error: unknown command \"{}\"", typed)));

@@ -298,7 +298,7 @@ Status CheckIsDataDirectory(const RealFileSystem& files, const fs::path& directo
                       "{0}.etcd/member`, then specify {0}.etcd",
                       word));
     }
-    return refuse(fmt::format("did you mean {}?", meant.string()));
+    return refuse(fmt::format("did you mean {}?", ShellWord(meant.string())));
   }
   return {};
 }
@@ -482,7 +482,7 @@ Status RefuseLinked(const Target& target, const edit::EditList& edits) {
     if (!fd && IsNotFound(fd.error())) continue;
     if (!fd) return Fail(fd.error());
     struct stat status{};
-    if (::fstat(fd->get(), &status) != 0) return FailErrno("stat", write->path, errno);
+    if (::fstat(fd->get(), &status) != 0) return FailErrno("cannot access", write->path, errno);
     if (status.st_nlink < 2) continue;
     const std::string shown = ShellWord(
         target.volume != nullptr ? JoinPath(target.node->layout.data_directory, write->path)

@@ -63,6 +63,8 @@ causes::Corruption FindCorruption(const etcd::Findings& findings) {
                              mark->index, findings.ConsistentIndex()));
     } else if (code.starts_with("log-") ||
                (findings.log_error && code == findings.log_error->code)) {
+      // The WAL only seems older, because it cannot be read past the corrupt record.
+      if (corruption.is_wal_older && code == "log-damaged") corruption.wal.clear();
       corruption.is_wal_older = corruption.wal.empty() && code == "log-ends-before-backend";
       keep_first(corruption.wal, damage.text);
     } else {

@@ -60,10 +60,9 @@ void SayRefusal(const Outcome& outcome, Lines& lines) {
   }
   if (!IsFull(outcome)) return;
   lines.push_back(
-      {"WARNING",
-       outcome.plan->refuses_writes
-           ? "etcd will refuse every write until space is freed (alarm NOSPACE)"
-           : "the database is full: etcd will refuse writes again until space is freed"});
+      {"WARNING", outcome.plan->refuses_writes
+                      ? "etcd will refuse every write until space is freed (alarm NOSPACE)"
+                      : "the database is full: etcd will refuse writes until space is freed"});
 }
 
 void SayBackup(const Outcome& outcome, Lines& lines) {
@@ -142,9 +141,11 @@ void SayDoubts(const causes::ApplyPermit& members, Lines& lines) {
   if (members.question.empty()) return;
   const bool were_asked = members.were_all_asked && !members.not_responding.empty();
   lines.push_back(
-      {"question", members.question + (were_asked ? " No response is no proof: a network "
-                                                    "partition looks the same"
-                                                  : "")});
+      {"question",
+       members.question +
+           (were_asked
+                ? " A member that does not respond may still be running behind a network partition"
+                : "")});
 }
 
 void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& next, Lines& lines) {
@@ -206,9 +207,14 @@ void SayOthers(const Outcome& outcome, Lines& lines) {
       outcome.leads == true ? fmt::format("between {} and {}", FormatTime(outcome.ended_at, "%T"),
                                           FormatTime(outcome.started_at, "%T UTC"))
                             : FormatTime(outcome.ended_at, "since %T UTC");
-  lines.push_back({"note", fmt::format("etcd was down on this node {}: if {} were running then, "
-                                       "the writes that they acknowledged are only on their disks",
-                                       when, causes::NamesOf(outcome.plan->removed, " and "))});
+  lines.push_back(
+      {"note",
+       fmt::format(
+           "etcd was down on this node {}: if {} {}", when, causes::NamesOf(outcome.plan->removed),
+           Plural(
+               outcome.plan->removed.size(),
+               "was running then, the writes that it acknowledged are only on its disk",
+               "were running then, the writes that they acknowledged are only on their disks"))});
 }
 
 void AnswerApply(const Outcome& outcome, const NextCommands& next, Lines& lines) {
@@ -252,7 +258,7 @@ void AnswerInspect(const Outcome& outcome, const NextCommands& next, Lines& line
   std::string what = SurvivorOf(outcome);
   if (findings.backend) {
     const std::size_t members = findings.backend->members.size();
-    what += members == 1 ? ", the only member" : fmt::format(", one of {} members", members);
+    what += Plural(members, ", the only member", ", one of # members");
     what += fmt::format(", revision {}", findings.backend->latest.main);
   }
   what += ", " + findings.Release();
@@ -365,7 +371,7 @@ Status CheckUndo(const Outcome& outcome) {
   if (perhaps) return {};
   return Fail(ErrorKind::kRefused, "changed-since",
               "undo: etcd has used the data since the rescue, and its new writes would be lost",
-              "keep the recovered data, and run `etcd-rescue next` to see the remaining steps");
+              "keep the recovered data, and continue with the remaining steps");
 }
 
 const char* NextLabel(const etcd::PlanOptions& options) {

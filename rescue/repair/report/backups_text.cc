@@ -11,17 +11,14 @@ namespace {
 using nlohmann::json;
 
 std::string Facts(const backup::SurveyedObject& found) {
-  if (found.problem) {
-    return fmt::format("{}: {}", IsReadError(*found.problem) ? "UNREADABLE" : "CORRUPT",
-                       found.problem->code);
-  }
+  if (found.problem) return IsReadError(*found.problem) ? "UNREADABLE" : "CORRUPT";
   if (!found.read) return "not read";
   if (found.snapshot) {
     return found.snapshot->revision > found.object.name.last
                ? fmt::format("intact, contains revision {}", found.snapshot->revision)
                : "intact";
   }
-  return fmt::format("intact, {} events", found.events);
+  return fmt::format("intact, {}", Plural(found.events, "# event", "# events"));
 }
 
 void ObjectLines(const backup::StoreSurvey& survey, TextLines& lines) {
@@ -41,8 +38,8 @@ void ObjectLines(const backup::StoreSurvey& survey, TextLines& lines) {
 void ChainLines(const backup::StoreSurvey& survey, TextLines& lines) {
   if (!survey.chain) return;
   const auto& chain = *survey.chain;
-  Row(lines, "latest chain", "{} and {} delta snapshots", LastName(chain.full.path),
-      chain.deltas.size());
+  Row(lines, "latest chain", "{} and {}", LastName(chain.full.path),
+      Plural(chain.deltas.size(), "# delta snapshot", "# delta snapshots"));
   for (const auto& delta : chain.contained) {
     Row(lines, "not needed", "{}: other snapshots in the chain cover its revisions",
         LastName(delta.path));
@@ -59,8 +56,9 @@ void SnapshotLines(const BackupListing& listing, TextLines& lines) {
       Name(listing.compression));
   if (!listing.snapshot) return;
   const auto& snapshot = *listing.snapshot;
-  Row(lines, "verdict", "{}{}{}", Name(snapshot.verdict), snapshot.reason.empty() ? "" : ": ",
-      snapshot.reason);
+  const bool is_unchecked = snapshot.verdict == backup::Verdict::kNoTrailer && !snapshot.check;
+  Row(lines, "verdict", "{}{}{}", is_unchecked ? "not checked" : backup::Describe(snapshot.verdict),
+      snapshot.reason.empty() ? "" : "; ", snapshot.reason);
   if (snapshot.revision > 0) {
     Row(lines, "contains", "revision {}, compacted up to {}; database size {}", snapshot.revision,
         snapshot.compacted, FormatSize(snapshot.backend_size));
@@ -80,13 +78,13 @@ void SurvivorLines(const BackupListing& listing, TextLines& lines) {
   const std::uint64_t most = survivor.backend + survivor.log_only;
   switch (Compare(listing.newest.revision, survivor)) {
     case WhoHasMore::kBackup:
-      Row(lines, "newer data", "the backup is ahead by at least {} revisions",
-          listing.newest.revision - most);
+      Row(lines, "newer data", "the backup is ahead by at least {}",
+          Plural(listing.newest.revision - most, "# revision", "# revisions"));
       break;
     case WhoHasMore::kSurvivor:
-      Row(lines, "newer data",
-          "the survivor is ahead by {} to {} revisions; a restore would lose those revisions",
-          survivor.backend - listing.newest.revision, most - listing.newest.revision);
+      Row(lines, "newer data", "the survivor is ahead by {} to {}, which a restore would lose",
+          survivor.backend - listing.newest.revision,
+          Plural(most - listing.newest.revision, "# revision", "# revisions"));
       break;
     case WhoHasMore::kSame:
       Row(lines, "newer data", "neither: both end at revision {}", listing.newest.revision);
@@ -207,8 +205,9 @@ std::vector<std::string> ToText(const backup::SavedSnapshot& saved) {
         saved.doubt.empty() ? "nothing: the database contains every write" : "no WAL entry");
   } else {
     Row(lines, "not included",
-        "WAL entries {} to {} ({} of {} are known to be committed; {} may write keys)",
-        saved.first_index, saved.last_index, saved.committed, saved.entries, saved.may_write);
+        "WAL entries {} to {} ({} of {} {} known to be committed; {} may write keys)",
+        saved.first_index, saved.last_index, saved.committed, saved.entries,
+        Plural(saved.committed, "is", "are"), saved.may_write);
   }
   return lines;
 }

@@ -19,10 +19,11 @@ std::string DescribeQuota(const etcd::CompactionSummary& compaction) {
 
 Steps HowToDelete(const Outcome& outcome, const etcd::PrefixUsage& largest) {
   const std::string prefix = Printable(largest.prefix, 4 * largest.prefix.size());
-  const Step heading = Heading(fmt::format(
-      "or, if you do not need the {} keys ({}) under the largest prefix, delete them once etcd is "
-      "running, and compact again",
-      largest.keys, FormatSize(largest.live_bytes)));
+  const Step heading =
+      Heading(fmt::format("or, if you do not need the {} ({}) under the largest prefix, delete {} "
+                          "once etcd is running, and compact again",
+                          Plural(largest.keys, "# key", "# keys"), FormatSize(largest.live_bytes),
+                          Plural(largest.keys, "it", "them")));
   // Such a prefix cannot be typed as it is shown.
   if (prefix != largest.prefix) return {heading, {.sentence = "the prefix is " + prefix}};
   const node::Manifest* const manifest =

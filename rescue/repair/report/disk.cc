@@ -191,8 +191,9 @@ std::vector<std::string> DescribeDisks(const std::vector<disk::FoundDisk>& disks
 }
 
 std::string Describe(const disk::UnlockCost& cost) {
-  return fmt::format("unlocking needs {} of memory; up to {} LUKS key slot(s) will be tried",
-                     FormatSize(cost.memory), cost.key_slots);
+  return fmt::format("unlocking needs {} of memory; up to {} will be tried",
+                     FormatSize(cost.memory),
+                     Plural(cost.key_slots, "# LUKS key slot", "# LUKS key slots"));
 }
 
 }  // namespace rescue::report

@@ -26,6 +26,10 @@ std::string MemberLine(std::string_view id, std::string_view name,
   return line;
 }
 
+auto RowsByName(const etcd::MembershipAudit& audit) {
+  return raftlog::SortedByName(audit.rows, [](const auto& row) { return row.name; });
+}
+
 // ---- compare ----
 
 constexpr std::size_t kSurvivorsAcross = 4;  // columns of 16 digits beside the labels
@@ -105,8 +109,8 @@ std::string SurvivorName(const etcd::Copy& survivor) {
 TextLines ToText(const etcd::LogTail& tail) {
   if (tail.entries == 0) return {};
   TextLines lines;
-  Row(lines, "not counted", "{} entries that exist only in the WAL; {} of them might change keys",
-      tail.entries, tail.may_write);
+  Row(lines, "not counted", "{} only in the WAL; {} might change keys",
+      Plural(tail.entries, "# entry that exists", "# entries that exist"), tail.may_write);
   return lines;
 }
 
@@ -126,14 +130,16 @@ TextLines ToText(const etcd::SnapshotStatus& status) {
   TextLines lines;
   Row(lines, "hash", "{} ({:x})", status.hash, status.hash);
   Row(lines, "revision", "{}", status.revision);
-  Row(lines, "keys", "{} live keys, as etcdutl 3.6 and later count them", status.live_keys);
-  Row(lines, "", "{} records in all buckets, as etcdutl 3.5 counts them", status.total_keys);
+  Row(lines, "keys", "{}, as etcdutl 3.6 and later count them",
+      Plural(status.live_keys, "# live key", "# live keys"));
+  Row(lines, "", "{} in all buckets, as etcdutl 3.5 counts them",
+      Plural(status.total_keys, "# record", "# records"));
   Row(lines, "size", "{} bytes in use ({}), file size {} bytes", status.total_size,
       FormatSize(status.total_size), status.file_size);
   Row(lines, "storage", "{}",
       status.storage_version.empty() ? "no version (before 3.6)" : status.storage_version);
   Row(lines, "SHA-256", "{}",
-      WordFor(status.trailer, {"none: the file is a database file or a truncated snapshot",
+      WordFor(status.trailer, {"none, which is normal for a member's database; a snapshot has one",
                                "matches: the file is unchanged since it was saved",
                                "MISMATCH: the file or the SHA-256 at its end was changed"}));
   if (!status.check) {
@@ -141,7 +147,8 @@ TextLines ToText(const etcd::SnapshotStatus& status) {
   } else if (status.check->clean()) {
     Row(lines, "pages", "{}, all intact", status.check->pages);
   } else {
-    Row(lines, "pages", "{}, {} problem(s)", status.check->pages, status.check->problem_count);
+    Row(lines, "pages", "{}, {}", status.check->pages,
+        Plural(status.check->problem_count, "# problem", "# problems"));
     for (const auto& problem : status.check->problems) {
       Row(lines, "", "page {} (bucket {}): {}", problem.page, problem.bucket, problem.reason);
     }
@@ -163,10 +170,10 @@ TextLines ToText(const etcd::KeyListing& range) {
       lines.push_back(fmt::format("{:>9} {}", "=", Printable(*key.value, key.value->size() * 4)));
     }
   }
-  const std::string count =
-      range.keys.size() == range.matching
-          ? fmt::format("{} keys", range.matching)
-          : fmt::format("the first {} of {} keys", range.keys.size(), range.matching);
+  const std::string count = range.keys.size() == range.matching
+                                ? Plural(range.matching, "# key", "# keys")
+                                : fmt::format("the first {} of {}", range.keys.size(),
+                                              Plural(range.matching, "# key", "# keys"));
   lines.push_back(fmt::format("{} at revision {}; the history covers revisions {} to {}", count,
                               range.revision, std::max<std::uint64_t>(range.compact_revision, 1),
                               range.latest_revision));
@@ -199,7 +206,7 @@ TextLines ToText(const etcd::MembershipAudit& audit) {
   cells.reserve(audit.places.size());
   for (const auto& place : audit.places) cells.emplace_back(etcd::Name(place.place));
   lines.push_back(MemberLine("member", "name", cells));
-  for (const auto& row : audit.rows) {
+  for (const auto& row : RowsByName(audit)) {
     cells.clear();
     for (std::size_t i = 0; i < audit.places.size(); ++i) {
       cells.emplace_back(audit.places[i].present ? etcd::Name(row.roles[i]) : "");
@@ -214,7 +221,7 @@ TextLines ToText(const etcd::MembershipAudit& audit) {
   lines.push_back(MemberLine("as of Raft index", "", cells));
   lines.emplace_back();
   lines.emplace_back("* marks the survivor; ! marks a member whose records differ");
-  for (const auto& row : audit.rows) {
+  for (const auto& row : RowsByName(audit)) {
     if (row.peer_urls.empty()) continue;
     lines.push_back(fmt::format("{} {}", Hex16(row.id), fmt::join(row.peer_urls, ", ")));
   }
@@ -233,7 +240,7 @@ TextLines Brief(const etcd::MembershipAudit& audit) {
     if (audit.places[i].present && audit.places[i].index >= audit.places[latest].index) latest = i;
   }
   TextLines lines;
-  for (const auto& row : audit.rows) {
+  for (const auto& row : RowsByName(audit)) {
     lines.push_back(
         fmt::format("{:<20} {:<9} {}{}", row.name.empty() ? "(no name)" : Cell(row.name, 20),
                     latest < row.roles.size() ? etcd::Name(row.roles[latest]) : "",
@@ -285,7 +292,7 @@ TextLines ToText(const etcd::Comparison& comparison) {
   }
   for (std::size_t i = 0; i < comparison.survivors.size(); ++i) {
     for (const auto& damage : comparison.survivors[i].damage) {
-      Row(lines, "corrupt", "{}: {}", Letter(i), damage);
+      Row(lines, "corrupt", "{}: {}", Letter(i), etcd::WithoutCode(damage));
     }
   }
   std::ranges::move(Brief(comparison, /*lists_keys=*/true), std::back_inserter(lines));

@@ -12,6 +12,11 @@ std::string_view Name(DirectoryState state) {
                          "backend-corrupt", "unknown", "behind-backup", "in-use"});
 }
 
+std::string_view Describe(DirectoryState state) {
+  return WordFor(state, {"valid", "on the wrong volume", "missing", "incomplete", "corrupt",
+                         "corrupt database", "unknown", "older than the backup", "in use"});
+}
+
 std::string_view EtcdbrctlName(DirectoryState state) {
   return WordFor(
       state, {"DataDirectoryValid", "WrongVolumeMounted", "DataDirectoryNotExist",
@@ -41,7 +46,7 @@ nlohmann::json ToJson(const Initialized& done) {
 std::vector<std::string> ToText(const Initialized& done) {
   const DirectoryVerdict& verdict = done.found;
   TextLines lines;
-  Row(lines, "directory", "{} (etcdbrctl calls this {})", Name(verdict.state),
+  Row(lines, "directory", "{} (etcdbrctl calls this {})", Describe(verdict.state),
       EtcdbrctlName(verdict.state));
   if (!verdict.reason.empty()) Row(lines, "because", "{}", verdict.reason);
   if (verdict.survivor) {

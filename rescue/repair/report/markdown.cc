@@ -5,6 +5,7 @@
 #include "rescue/common/base/json.h"
 #include "rescue/common/base/step_list.h"
 #include "rescue/etcd/backup/moment.h"
+#include "rescue/etcd/raftlog/member.h"
 #include "rescue/repair/report/answer.h"
 #include "rescue/repair/report/lines.h"
 #include "rescue/repair/report/stored_steps.h"
@@ -49,14 +50,17 @@ std::string Survivor(const json& document) {
 // "cp-2 and cp-0 are lost for good. "; who never started has only a URL.
 std::string Lost(const json& document) {
   std::vector<std::string> names;
-  for (const json& member : At(document, "/plan/removed_members")) {
-    std::string name = TextAt(member, "/name");
+  const json& removed = At(document, "/plan/removed_members");
+  const auto name_of = [](const json& member) { return TextAt(member, "/name"); };
+  for (const json& member :
+       raftlog::SortedByName(std::vector<json>(removed.begin(), removed.end()), name_of)) {
+    std::string name = name_of(member);
     if (name.empty()) name = TextAt(member, "/peer_urls/0");
     names.push_back(name.empty() ? "an unnamed member" : name);
   }
   if (names.empty()) return {};
-  return fmt::format("{} {} removed from the cluster. ", fmt::join(names, " and "),
-                     names.size() == 1 ? "was" : "were");
+  return fmt::format("{} {} removed from the cluster. ", JoinWithAnd(names),
+                     Plural(names.size(), "was", "were"));
 }
 
 // The journal lies beside the data directory, unless somebody wanted it elsewhere.

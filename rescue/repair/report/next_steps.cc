@@ -44,7 +44,7 @@ Steps BringBackLost(const Outcome& outcome, const Member& survivor,
   const bool may_join_itself = !procedures::Rejoins(kind) && kind.procedures.unlock.empty();
   Steps steps = {
       Heading(fmt::format("bring {} back{}{}", causes::NamesOf(lost, " and "),
-                          lost.size() == 1 ? "" : ", one at a time",
+                          Plural(lost.size(), "", ", one at a time"),
                           may_join_itself ? ", but skip a node that has joined by itself" : ""))};
   Append(steps, has_learners ? procedures::JoinSteps(kind, advertised, lost, /*is_detailed=*/false)
                              : JoinWithoutLearners(kind, survivor, lost));
@@ -192,7 +192,7 @@ std::vector<Steps> NextSteps(const Outcome& outcome) {
   std::erase_if(before,
                 [&](const Member& member) { return procedures::IsSame(member, plan.survivor); });
   const std::vector<Member> lost =
-      causes::SortedByName(procedures::ToBringBack(plan.removed, before));
+      raftlog::SortedByName(procedures::ToBringBack(plan.removed, before));
   const node::NodeKind& kind = *outcome.kind;
   std::vector<Steps> steps;
   const auto add = [&](Steps item) {

@@ -79,14 +79,17 @@ std::string BackendText(const etcd::Findings& findings) {
     const bool has_damage = compat::Contains(etcd::Diagnose(findings), etcd::Severity::kDamage,
                                              &etcd::Diagnosis::severity);
     if (!check->clean()) {
-      text += fmt::format("; CORRUPT: {} problems in {} pages", check->problem_count, check->pages);
+      text += fmt::format("; CORRUPT: {} in {}",
+                          Plural(check->problem_count, "# problem", "# problems"),
+                          Plural(check->pages, "# page", "# pages"));
     } else if (!findings.recovery.cause.empty()) {
       // Without a check of the original, the pages that were checked are the recovered ones.
       text += "; CORRUPT";
     } else if (has_damage) {
-      text += fmt::format("; all {} pages are well-formed", check->pages);
+      text += fmt::format("; all {} well-formed", Plural(check->pages, "# page is", "# pages are"));
     } else {
-      text += fmt::format("; all {} pages checked, no corruption", check->pages);
+      text +=
+          fmt::format("; all {} checked, no corruption", Plural(check->pages, "# page", "# pages"));
     }
   }
   return text;
@@ -116,7 +119,8 @@ void DescribeLog(const etcd::Findings& findings, std::vector<AnswerLine>& lines)
   const raftlog::Log& log = *findings.log;
   Row(lines, "WAL", "segments: {}, entries {} to {}, committed up to {}, term {}; tail {}",
       log.segments.size(), log.entries.empty() ? 0 : log.entries.front().index, log.last_index(),
-      findings.CommitIndex(), log.last_term(), etcd::Name(log.end.kind));
+      findings.CommitIndex(), log.last_term(),
+      WordFor(log.end.kind, {"clean", "torn", "torn or corrupt", "corrupt"}));
   if (log.end.kind != raftlog::LogEndKind::kClean) {
     Row(lines, "", "{}: {}", log.end.path, log.end.reason);
   }
@@ -124,12 +128,12 @@ void DescribeLog(const etcd::Findings& findings, std::vector<AnswerLine>& lines)
   for (const auto& [kind, count] : findings.tail.requests) {
     requests += fmt::format("{}{} {}", requests.empty() ? "" : ", ", count, etcd::Name(kind));
   }
-  Row(lines, "only in WAL", "{} entries{}{}", findings.tail.entries,
+  Row(lines, "only in WAL", "{}{}{}", Plural(findings.tail.entries, "# entry", "# entries"),
       requests.empty() ? "" : fmt::format(" ({})", requests),
       findings.tail.above_commit == 0
           ? ""
-          : fmt::format("; {} entries are above the stored commit index",
-                        findings.tail.above_commit));
+          : fmt::format("; {} above the stored commit index",
+                        Plural(findings.tail.above_commit, "# entry is", "# entries are")));
 }
 
 void DescribeMembers(const etcd::Findings& findings, std::vector<AnswerLine>& lines) {
@@ -143,7 +147,10 @@ void DescribeMembers(const etcd::Findings& findings, std::vector<AnswerLine>& li
     return;
   }
   std::string_view label = "members";
-  for (const auto& [id, member] : state->store.members) {
+  const std::vector<std::pair<std::uint64_t, raftlog::Member>> members(state->store.members.begin(),
+                                                                       state->store.members.end());
+  const auto name_of = [](const auto& entry) { return entry.second.name; };
+  for (const auto& [id, member] : raftlog::SortedByName(members, name_of)) {
     Row(lines, std::exchange(label, ""), "{} {:<12} {:<8} {}{}", Hex16(id),
         member.name.empty() ? "(not started)" : Printable(member.name, 40),
         state->voters.contains(id)     ? "voter"
@@ -184,7 +191,7 @@ void DescribePlan(const Outcome& outcome, std::vector<AnswerLine>& lines) {
     Row(lines, "member", "{} becomes {} (token {})", Hex16(plan.former_member_id),
         Hex16(plan.survivor.id), plan.token);
   }
-  for (const auto& member : plan.removed) {
+  for (const auto& member : raftlog::SortedByName(plan.removed)) {
     Row(lines, "remove", "member {} {}", Hex16(member.id), Printable(member.name, 40));
   }
   if (plan.promotes_survivor)
@@ -223,8 +230,9 @@ void DescribeResult(const Outcome& outcome, std::vector<AnswerLine>& lines) {
   }
   if (outcome.built && outcome.applied) {
     Row(lines, "restored",
-        "revision {}: the full snapshot had revision {}, and delta snapshots added {} changes",
-        outcome.built->revision, outcome.built->base_revision, outcome.built->applied);
+        "revision {}: the full snapshot had revision {}, and delta snapshots added {}",
+        outcome.built->revision, outcome.built->base_revision,
+        Plural(outcome.built->applied, "# change", "# changes"));
   }
   if (outcome.undone) {
     Row(lines, "undone", "journal {}, edits rolled back: {}", outcome.undone->journal_name,
@@ -238,7 +246,7 @@ void DescribeFindings(const Outcome& outcome, std::vector<AnswerLine>& lines) {
     DescribeBackend(*outcome.findings, lines);
     DescribeLog(*outcome.findings, lines);
     for (const auto& diagnosis : etcd::Diagnose(*outcome.findings)) {
-      Row(lines, etcd::Name(diagnosis.severity), "{}: {}", diagnosis.code, diagnosis.text);
+      Row(lines, etcd::Name(diagnosis.severity), "{}", diagnosis.text);
     }
     List(lines, "note", outcome.findings->notes);
   }

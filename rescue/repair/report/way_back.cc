@@ -125,7 +125,8 @@ Steps NextStep(const WayBack& way) {
 
 std::vector<AnswerLine> Answer(const WayBack& way) {
   std::map<bool, std::vector<std::string>> names;  // by whether it is a learner
-  for (const MemberNow& each : way.members) {
+  const auto name_of = [](const MemberNow& each) { return each.member.name; };
+  for (const MemberNow& each : raftlog::SortedByName(way.members, name_of)) {
     names[each.member.is_learner].push_back(causes::NameOf(each.member) +
                                             (each.here                    ? " (here)"
                                              : each.other_cluster         ? " (another cluster)"
@@ -143,11 +144,11 @@ std::vector<AnswerLine> Answer(const WayBack& way) {
   if (follows_diagnosis || !way.diagnosis.serves) {
     lines = CauseLines(way.diagnosis);
   } else {
-    lines.push_back(
-        {"", step.empty()
-                 ? fmt::format("The cluster has {} voting member{}: nothing is left to do.", voters,
-                               voters == 1 ? "" : "s")
-                 : fmt::format("The cluster has {} of {} voting members.", voters, all)});
+    lines.push_back({"", step.empty()
+                             ? fmt::format("The cluster has {}: nothing is left to do.",
+                                           Plural(voters, "# voting member", "# voting members"))
+                             : fmt::format("The cluster has {} of {}.", voters,
+                                           Plural(all, "# voting member", "# voting members"))});
     if (!way.diagnosis.is_healthy()) lines.push_back({"warning", cause.summary});
   }
   const auto say = [&](std::string label, const std::vector<std::string>& texts) {
@@ -158,7 +159,7 @@ std::vector<AnswerLine> Answer(const WayBack& way) {
   say("learners", names[true]);
   std::vector<std::string> missing;
   missing.reserve(way.missing.size());
-  for (const Member& member : way.missing) {
+  for (const Member& member : raftlog::SortedByName(way.missing)) {
     missing.push_back(member.peer_urls.empty() ? "an unknown member" : causes::NameOf(member));
   }
   say("missing", missing);

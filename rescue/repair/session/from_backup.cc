@@ -223,7 +223,10 @@ std::string FromElsewhere::PlanText() const {
   return fmt::format(
       "the restore from {}{} reads {}{} and writes at most {}; {}", source_.label,
       is_on_volume_ ? " on the volume" : "", FormatSize(source_.stored_bytes()),
-      source_.deltas.empty() ? "" : fmt::format(" ({} delta snapshots)", source_.deltas.size()),
+      source_.deltas.empty()
+          ? ""
+          : fmt::format(" ({})",
+                        Plural(source_.deltas.size(), "# delta snapshot", "# delta snapshots")),
       FormatSize(restore_.bytes),
       keeps_old ? "the old member directory is kept" : "there is no old member directory");
 }
@@ -352,8 +355,11 @@ Result<std::string> FromElsewhere::Rehearse(const Context& context, const Place&
     if (plan.compaction) plan.compaction->revision = plan.revision_after;
   }
   TakeRestored(target, verified.restored, verified.node, result);
-  return fmt::format("the backup is intact: {}, {} newer changes, revision {}",
-                     Name(verified.base.verdict), verified.events, verified.revision);
+  return fmt::format(
+      "the backup is intact: {}, {}, revision {}",
+      verified.base.verdict == backup::Verdict::kTrailerMatches ? "checksum verified"
+                                                                : "checksum not verified",
+      Plural(verified.events, "# newer change", "# newer changes"), verified.revision);
 }
 
 // The locks that are held on the old files move with them.
@@ -382,15 +388,17 @@ Result<std::string> FromElsewhere::Apply(const Context& context, const Place& pl
   TakeRestored(target, built.restored, built.node, result);
   if (built.unknown_leases > 0) {
     plan.warnings.push_back(
-        fmt::format("{} leases are missing from the backup; the keys that use them keep their "
-                    "lease ID and will never expire",
-                    built.unknown_leases));
+        fmt::format("{} missing from the backup; the keys that use {} keep their lease ID and will "
+                    "never expire",
+                    Plural(built.unknown_leases, "# lease is", "# leases are"),
+                    Plural(built.unknown_leases, "it", "them")));
   }
   return fmt::format(
-      "restored revision {}: copied {}{}, then replayed {} changes from delta snapshots after "
-      "revision {}; {}",
+      "restored revision {}: copied {}{}, then replayed {} from delta snapshots after revision {}; "
+      "{}",
       built.revision, FormatSize(built.copied_bytes),
-      built.digest_matches ? ", checksum verified" : "", built.applied, built.base_revision,
+      built.digest_matches ? ", checksum verified" : "",
+      Plural(built.applied, "# change", "# changes"), built.base_revision,
       ApplyText(*applied, target));
 }
 

@@ -18,9 +18,9 @@ namespace {
 
 std::string InspectText(const etcd::Findings& findings) {
   if (!findings.backend) return "the database cannot be read";
-  return fmt::format("{}, revision {}, database size {}, {} newer WAL entries", findings.Release(),
+  return fmt::format("{}, revision {}, database size {}, {}", findings.Release(),
                      findings.backend->latest.main, FormatSize(findings.backend->file_size),
-                     findings.tail.entries);
+                     Plural(findings.tail.entries, "# newer WAL entry", "# newer WAL entries"));
 }
 
 std::string PlanText(const etcd::Plan& plan) {

@@ -98,7 +98,7 @@ Status Run(const Request& request, Observer& observer, Outcome& outcome) {
     if (outcome.applied) {
       error.kind = ErrorKind::kVerificationFailed;
       error.hint =
-          "run `etcd-rescue verify` to check the data; the change was written and has not been "
+          "check the same data with the `verify` command; the change was written and has not been "
           "rolled back";
     }
     return Fail(std::move(error));

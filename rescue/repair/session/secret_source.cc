@@ -14,8 +14,8 @@ Result<secret::Secret> FromTpm(const SecretFrom& from, std::optional<PinTries>& 
     if (!from.pin.empty()) return SecretBytes::CopyOf(from.pin.Reveal());
     tries = PinTries{state.tries_left(), state.allowed};
     return Fail(ErrorKind::kCannotUnlock, "tpm-pin-needed",
-                fmt::format("cannot unseal the secret: it needs a PIN ({} of {} attempts left)",
-                            state.tries_left(), state.allowed),
+                fmt::format("cannot unseal the secret: it needs a PIN ({} of {} left)",
+                            state.tries_left(), Plural(state.allowed, "# attempt", "# attempts")),
                 "enter the PIN");
   };
   return secret::Obtain("tpm", sources);

@@ -89,10 +89,11 @@ std::unexpected<Error> Several(const std::vector<FoundDisk>& disks) {
   for (const FoundDisk& disk : disks) {
     options += Offer("{}<--disk> {}", options.empty() ? "" : ", or ", ShellWord(disk.path));
   }
-  return Fail(ErrorKind::kNoStateDisk, "several-state-disks",
-              fmt::format("cannot choose a disk: there are {} candidates: {}", disks.size(),
-                          fmt::join(what, "; ")),
-              Offer("[specify which disk to use: {}]", options));
+  return Fail(
+      ErrorKind::kNoStateDisk, "several-state-disks",
+      fmt::format("cannot choose a disk: there are {}: {}",
+                  Plural(disks.size(), "# candidate", "# candidates"), fmt::join(what, "; ")),
+      Offer("[specify which disk to use: {}]", options));
 }
 
 // "sda2" before "sda10", and a volume behind the disk that it lies on.

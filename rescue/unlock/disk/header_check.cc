@@ -88,7 +88,8 @@ class Checker {
     if (header_.key_slots.empty()) return Refusal("no-keyslots", "it has no key slots");
     if (header_.segments.size() != 1) {
       return Refusal("several-segments",
-                     fmt::format("it has {} segments, expected one", header_.segments.size()));
+                     fmt::format("it has {}, expected one",
+                                 Plural(header_.segments.size(), "# segment", "# segments")));
     }
     if (header_.key_slots_size > kMaxKeySlotsSize || HeaderAreaSize(header_) > device_size_) {
       return Refusal("header-bounds",
@@ -216,18 +217,20 @@ class Checker {
       }
       return Refuse(
           "kdf-cost",
-          fmt::format("{} requires {} iterations of pbkdf2, which is outside the allowed range",
-                      name, derivation.iterations));
+          fmt::format("{} requires {} of pbkdf2, which is outside the allowed range", name,
+                      Plural(derivation.iterations, "# iteration", "# iterations")));
     }
     const bool sane = derivation.memory_kib >= kMinMemoryKib &&
                       derivation.memory_kib <= kMaxMemoryKib && derivation.iterations >= 1 &&
                       derivation.iterations <= kMaxWorkKib / derivation.memory_kib &&
                       derivation.threads >= 1 && derivation.threads <= kMaxThreads;
     if (sane) return {};
-    return Refuse("kdf-cost", fmt::format("{} requires {} with {} KiB, {} passes and {} threads, "
-                                          "which is outside the allowed range",
-                                          name, derivation.type, derivation.memory_kib,
-                                          derivation.iterations, derivation.threads));
+    return Refuse(
+        "kdf-cost",
+        fmt::format("{} requires {} with {} KiB, {} and {}, which is outside the allowed range",
+                    name, derivation.type, derivation.memory_kib,
+                    Plural(derivation.iterations, "# pass", "# passes"),
+                    Plural(derivation.threads, "# thread", "# threads")));
   }
 
   Status CheckKeySlot(const KeySlot& slot) {
@@ -334,8 +337,8 @@ class Checker {
     }
     if (digest.iterations >= 1 && digest.iterations <= kMaxHashIterations) return {};
     return Refuse("kdf-cost",
-                  fmt::format("{} requires {} iterations, which is outside the allowed range", name,
-                              digest.iterations));
+                  fmt::format("{} requires {}, which is outside the allowed range", name,
+                              Plural(digest.iterations, "# iteration", "# iterations")));
   }
 
   // The volume key that a slot gives is the one that the digest confirms for the segment.
@@ -346,9 +349,9 @@ class Checker {
     if (digest == nullptr || digest->segments.size() != 1 ||
         (strict && header_.digests.size() != 1)) {
       return Refusal("foreign-digest",
-                     fmt::format("the header has {} digests, but must have exactly one, and that "
-                                 "digest must cover only segment 0",
-                                 header_.digests.size()));
+                     fmt::format("the header has {}, but must have exactly one, and that digest "
+                                 "must cover only segment 0",
+                                 Plural(header_.digests.size(), "# digest", "# digests")));
     }
     for (const KeySlot& slot : header_.key_slots) {
       if (!strict || compat::Contains(digest->key_slots, slot.number)) continue;

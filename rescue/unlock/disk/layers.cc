@@ -19,7 +19,7 @@ constexpr std::string_view kMirrorTarget = "mirror";
 
 Result<dev_t> DeviceNumber(const std::string& path) {
   struct stat st{};
-  if (::stat(path.c_str(), &st) != 0) return FailErrno("stat", path, errno);
+  if (::stat(path.c_str(), &st) != 0) return FailErrno("cannot access", path, errno);
   return st.st_rdev;
 }
 

@@ -66,9 +66,9 @@ Result<std::string> Recognise(int fd, bool allow_all, std::uint64_t size) {
     return FailErrno("read", "the volume's superblock", errno);
   }
   if (disks > 1) {
-    return RefuseDisk(
-        "btrfs-parts",
-        fmt::format("the btrfs file system spans {} disks, which is not supported", disks.Get()));
+    return RefuseDisk("btrfs-parts",
+                      fmt::format("the btrfs file system spans {}, which is not supported",
+                                  Plural(disks.Get(), "# disk", "# disks")));
   }
   ASSIGN_OR_RETURN(const ClaimedSize claimed, ReadClaimedSize(fd, value("TYPE")));
   const auto [block, blocks] = claimed;

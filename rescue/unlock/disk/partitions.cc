@@ -93,8 +93,8 @@ Result<std::optional<std::vector<Partition>>> ReadGpt(const ReadAt& read, std::u
   const std::uint64_t table_size = header->entries * entry_size;
   if (entry_size < sizeof(GptEntry) || entry_size > 4 * kKiB || table_size > kMaxGptTable ||
       header->table_sector > ~std::uint64_t{0} / sector_size) {
-    return BadTable(
-        fmt::format("it has {} entries of {} bytes", header->entries.Get(), entry_size));
+    return BadTable(fmt::format("it has {} of {} bytes",
+                                Plural(header->entries.Get(), "# entry", "# entries"), entry_size));
   }
   ASSIGN_OR_RETURN(const Bytes table, read(header->table_sector * sector_size, table_size));
   if (table.size() != table_size || Crc32(table) != header->table_crc) return std::nullopt;

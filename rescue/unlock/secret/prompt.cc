@@ -425,7 +425,8 @@ Result<SecretBytes> AskOnTerminals(const std::vector<std::string>& devices,
     for (const int fd : terminals) Say(fd, question);
     ASSIGN_OR_RETURN(text, Answers(terminals, form).Await());
   } while (text.empty() && when_empty == WhenEmpty::kAskAgain);
-  for (const int fd : terminals) Say(fd, fmt::format("\r\n({} characters read)\r\n", text.size()));
+  for (const int fd : terminals)
+    Say(fd, fmt::format("\r\n({} read)\r\n", Plural(text.size(), "# character", "# characters")));
   if (text.empty()) return NoAnswer("nothing was entered");
   return text;
 }

@@ -145,8 +145,8 @@ Result<Secret> Master(const std::vector<Field>& fields, std::string_view text) {
     auto part = DecodeBase64(value);
     if (!part) return BadSecret(fmt::format("{}\"{}\" is not valid base64", place, name));
     if (part->size() < kMinPart || part->size() > kMaxPart) {
-      return BadSecret(fmt::format("{}\"{}\" has {} bytes, expected {} to {}", place, name,
-                                   part->size(), kMinPart, kMaxPart));
+      return BadSecret(fmt::format("{}\"{}\" has {}, expected {} to {}", place, name,
+                                   Plural(part->size(), "# byte", "# bytes"), kMinPart, kMaxPart));
     }
     parts.emplace(name, *std::move(part));
   }
@@ -224,7 +224,8 @@ Result<Secret> ParseSecret(SecretBytes text) {
   if (auto key = DecodeBase64(shown); key && key->size() == kDiskKeySize) {
     return DiskKey{*std::move(key)};
   }
-  return BadSecret(fmt::format("the input ({} characters) is not in a known format", shown.size()));
+  return BadSecret(fmt::format("the input ({}) is not in a known format",
+                               Plural(shown.size(), "# character", "# characters")));
 }
 
 Result<Secret> ParseAnySecret(SecretBytes text) {

@@ -73,8 +73,9 @@ Result<Secret> FromTpm(const std::string& file, const SecretSources& sources) {
     options.pin = sources.pin;
   } else if (!sources.pin_file.empty() || !sources.terminals.empty()) {
     options.pin = [&](const LockoutState& state) {
-      return ReadPin(sources, fmt::format("\r\nPIN of the sealed secret ({} of {} attempts left): ",
-                                          state.tries_left(), state.allowed));
+      return ReadPin(
+          sources, fmt::format("\r\nPIN of the sealed secret ({} of {} left): ", state.tries_left(),
+                               Plural(state.allowed, "# attempt", "# attempts")));
     };
   }
   auto secret = UnsealSecret(tpm, blob.bytes, options);

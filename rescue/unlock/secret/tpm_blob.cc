@@ -155,8 +155,8 @@ Result<SealedBlob> DecodeBlob(ByteView bytes) {
   }
   if (bytes.size() > kMaxBlob || header->size < sizeof(Header) + sizeof(PolicyDigest) ||
       header->size > bytes.size()) {
-    return BadBlob(fmt::format("the data is truncated: found {} bytes, expected {}", bytes.size(),
-                               header->size.Get()));
+    return BadBlob(fmt::format("the data is truncated: found {}, expected {}",
+                               Plural(bytes.size(), "# byte", "# bytes"), header->size.Get()));
   }
   // What follows is not part of it: an NV index may be larger than what it holds.
   const ByteView file = bytes.first(header->size);
@@ -180,11 +180,10 @@ Result<SecretBytes> EncodePayload(const Secret& secret) {
   const Parts parts = PartsOf(secret);
   const std::size_t size = kHead + parts.first.size() + parts.second.size();
   if (size > kMaxPayload || parts.first.size() > 0xff) {
-    return Fail(
-        ErrorKind::kUsage, "secret-too-long",
-        fmt::format("cannot seal the secret: it has {} bytes, but a TPM can seal at most {}",
-                    size - kHead, kMaxPayload - kHead),
-        Offer("seal the disk key instead[ (<--disk-key> LUKS-UUID)]"));
+    return Fail(ErrorKind::kUsage, "secret-too-long",
+                fmt::format("cannot seal the secret: it has {}, but a TPM can seal at most {}",
+                            Plural(size - kHead, "# byte", "# bytes"), kMaxPayload - kHead),
+                Offer("seal the disk key instead[ (<--disk-key> LUKS-UUID)]"));
   }
   SecretBytes payload(size);
   const auto bytes = payload.Reveal();

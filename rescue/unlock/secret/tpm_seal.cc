@@ -167,11 +167,11 @@ Result<PcrSignature> FindSignature(const std::vector<PcrSignature>& signatures,
   }
   return Refused(
       "tpm-pcr-11",
-      fmt::format("PCR 11 (the image and its boot phase) is {}, which matches none of the image's "
-                  "{} signatures{}",
-                  ToHex(now), of_signer,
-                  blob.image ? "; it was " + ToHex(*blob.image) + " when the secret was sealed"
-                             : std::string()),
+      fmt::format(
+          "PCR 11 (the image and its boot phase) is {}, which matches none of the image's {}{}",
+          ToHex(now), Plural(of_signer, "# signature", "# signatures"),
+          blob.image ? "; it was " + ToHex(*blob.image) + " when the secret was sealed"
+                     : std::string()),
       "reboot the unmodified image: the secret can be unsealed only once per boot, and another "
       "program may have extended PCR 11");
 }
@@ -182,7 +182,9 @@ std::string ForgetText(const LockoutState& state) {
 }
 
 std::unexpected<Error> Locked(const LockoutState& state) {
-  return Refused("tpm-lockout", fmt::format("the TPM is locked after {} wrong PINs", state.failed),
+  return Refused("tpm-lockout",
+                 fmt::format("the TPM is locked after {}",
+                             Plural(state.failed, "# wrong PIN", "# wrong PINs")),
                  ForgetText(state));
 }
 
@@ -191,8 +193,8 @@ Status CheckLockout(const LockoutState& state, bool spend_last_try) {
   if (state.tries_left() > 1 || spend_last_try) return {};
   return Refused(
       "tpm-last-try",
-      fmt::format("one more wrong PIN will lock the TPM ({} of {} attempts used)", state.failed,
-                  state.allowed),
+      fmt::format("one more wrong PIN will lock the TPM ({} of {} used)", state.failed,
+                  Plural(state.allowed, "# attempt", "# attempts")),
       ForgetText(state) + Offer("[; or use the last attempt now with <--spend-last-try>]"));
 }
 
@@ -267,8 +269,9 @@ Result<TSS2_RC> UnsealOnce(const Tpm& tpm, ESYS_TR storage_key, ESYS_TR object,
 std::unexpected<Error> WrongPin(const Tpm& tpm) {
   ASSIGN_OR_RETURN(const LockoutState state, tpm.ReadLockout());
   return Refused("tpm-wrong-pin",
-                 fmt::format("the PIN is wrong; {} of {} attempts are left before the TPM locks",
-                             state.tries_left(), state.allowed),
+                 fmt::format("the PIN is wrong; {} of {} {} left before the TPM locks",
+                             state.tries_left(), Plural(state.allowed, "# attempt", "# attempts"),
+                             Plural(state.tries_left(), "is", "are")),
                  ForgetText(state));
 }
 

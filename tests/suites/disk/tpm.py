@@ -148,7 +148,7 @@ power_off
 
 REFUSED = {
     "no-nv": ["no-tpm-blob"], "short-blob": ["bad-tpm-blob"], "changed-blob": ["bad-tpm-blob"],
-    "other-image": ["tpm-other-image"], "other-key": ["tpm-other", "impersonated"], "first-try": ["tpm-wrong-pin", "1 of 2 attempts are left"],
+    "other-image": ["tpm-other-image"], "other-key": ["tpm-other", "impersonated"], "first-try": ["tpm-wrong-pin", "1 of 2 attempts is left"],
     "last-try": ["tpm-last-try"], "spent-try": ["tpm-wrong-pin"], "lockout": ["tpm-lockout"], "pcr-12": ["tpm-pcr-12"],
     "pcr-11": ["tpm-pcr-11"], "absent": ["tpm-absent"], "other-tpm": ["tpm-other"], "cleared": ["tpm-cleared"],
 }

@@ -59,6 +59,8 @@ class Answer:
             if text.startswith("what next: "):
                 first_sentence = text.removeprefix("what next: ").split(". ")[0]
                 items = self._items["what next"] = [first_sentence]
+            elif text.startswith("hint: "):
+                items = self._items["hint"] = [text.removeprefix("hint: ")]
             elif labelled := LABELLED.fullmatch(line):
                 items = self._items.setdefault(labelled[1], [])
                 items.append(labelled[2])

@@ -19,7 +19,6 @@ VARIABLE = {
     "READABLE": r"\d+(?= keys; the database is corrupt)",  # depends on how etcd has split its pages
     "PAGE": r"(?<=page )[1-9]\d*|(?<=expected to be: )\d+",
 }
-MEMBER = r"cp-\d(?: \(here\))?"
 
 
 def without_progress(printed):
@@ -29,15 +28,9 @@ def without_progress(printed):
     return "\n".join(kept).strip("\n")
 
 
-def _sort_members(match):
-    names = iter(sorted(re.findall(MEMBER, match[0])))
-    return re.sub(MEMBER, lambda _: next(names), match[0])
-
-
 def _words(text):
-    # Line breaks move with the length of a number, and members are listed by their random IDs.
+    # Line breaks move with the length of a number.
     text = " ".join(word for line in text.splitlines() if not line.startswith(BACK_OFF) for word in line.split())
-    text = re.sub(r"%s((, | and | or )%s)+" % (MEMBER, MEMBER), _sort_members, text)
     for name, pattern in VARIABLE.items():
         text = re.sub(pattern, name, text)
     return text

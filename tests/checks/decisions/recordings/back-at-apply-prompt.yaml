@@ -90,11 +90,11 @@ commands:
       etcd on m1 has lost quorum.
       evidence  1 of 3 voting members is available, and quorum requires 2 (etcd logs
                 "is starting a new election at term 2")
-      cluster   m3 and m2: no response within 2 s
+      cluster   m2 and m3: no response within 2 s
       data      term 2, index 70; a repair would lose nothing on this disk
-      note      if m3 and m2 can be started, do that instead; if they are running,
+      note      if m2 and m3 can be started, do that instead; if they are running,
                 check the network
-      question  are m3 and m2 switched off, or lost for good?
+      question  are m2 and m3 switched off, or lost for good?
       next      etcd-rescue apply /var/lib/etcd
   - diagnose: m1/2
     like: m1
@@ -165,7 +165,7 @@ commands:
     apply: in-use
     prints: |
       etcd on m1 is healthy.
-      cluster   m3 and m2 are running and have a leader
+      cluster   m2 and m3 are running and have a leader
       checked   database, WAL, alarms, free space, configuration, certificates, other
                 members, reads, hashes, etcd's log
       next      nothing to do

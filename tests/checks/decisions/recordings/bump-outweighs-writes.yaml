@@ -176,7 +176,7 @@ commands:
     prints: |
       etcd on m1 is not running.
       evidence  no problem was found that would prevent etcd from starting
-      cluster   m3 and m2 are running and have a leader
+      cluster   m2 and m3 are running and have a leader
       checked   database, WAL, alarms, free space, configuration, certificates, other
                 members, etcd's log
       note      if etcd exits again, replace this member:

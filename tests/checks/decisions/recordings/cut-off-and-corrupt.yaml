@@ -93,12 +93,12 @@ commands:
       etcd on m1 cannot start: its database is corrupt.
       evidence  page 7: the page has the wrong page ID 0 in its header (etcd logs
                 "assertion failed: Page expected to be: 7, but self identifies as 0")
-      cluster   m3 and m2: no response within 2 s
+      cluster   m2 and m3: no response within 2 s
       data      term 2, index 69; a repair would lose nothing on this disk
       also      etcd on m1 has lost quorum.
-      note      if m3 and m2 can be started, do that instead; if they are running,
+      note      if m2 and m3 can be started, do that instead; if they are running,
                 check the network
-      question  are m3 and m2 switched off, or lost for good?
+      question  are m2 and m3 switched off, or lost for good?
       next      etcd-rescue apply /var/lib/etcd
   - diagnose: m1/2
     like: m1
@@ -147,7 +147,7 @@ commands:
       etcd on m1 cannot start: its database is corrupt.
       evidence  page 7: the page has the wrong page ID 0 in its header (etcd logs
                 "assertion failed: Page expected to be: 7, but self identifies as 0")
-      cluster   m3 and m2 are running and have a leader
+      cluster   m2 and m3 are running and have a leader
       next      etcd-rescue rejoin /var/lib/etcd
   - diagnose: m3
     like: m1/2

@@ -170,14 +170,14 @@ commands:
     prints: |
       etcd on m1 is not running, and would have no quorum if it were started.
       evidence  1 of 3 voting members is available, and quorum requires 2
-      cluster   m3 and m2: connection refused
+      cluster   m2 and m3: connection refused
       data      term 2, index 23; a repair would lose nothing on this disk
-      note      if quorum is lost for good, stop etcd on m3 and m2 and recover the best copy
-      next      on m3: etcd-rescue diagnose --json > m3.json
-                on m2: etcd-rescue diagnose --json > m2.json
+      note      if quorum is lost for good, stop etcd on m2 and m3 and recover the best copy
+      next      on m2: etcd-rescue diagnose --json > m2.json
+                on m3: etcd-rescue diagnose --json > m3.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m1.json
                 copy the files to this machine, then compare them:
-                here:  etcd-rescue compare m3.json m2.json m1.json
+                here:  etcd-rescue compare m2.json m3.json m1.json
   - diagnose: m2
     like: m1
     observed:
@@ -196,14 +196,14 @@ commands:
     prints: |
       etcd on m2 is not running, and would have no quorum if it were started.
       evidence  1 of 3 voting members is available, and quorum requires 2 (etcd logs "is starting a new election at term 1")
-      cluster   m3 and m1: connection refused
+      cluster   m1 and m3: connection refused
       data      term 2, index 23; a repair would lose nothing on this disk
-      note      if quorum is lost for good, stop etcd on m3 and m1 and recover the best copy
-      next      on m3: etcd-rescue diagnose --json > m3.json
-                on m1: etcd-rescue diagnose --json > m1.json
+      note      if quorum is lost for good, stop etcd on m1 and m3 and recover the best copy
+      next      on m1: etcd-rescue diagnose --json > m1.json
+                on m3: etcd-rescue diagnose --json > m3.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m2.json
                 copy the files to this machine, then compare them:
-                here:  etcd-rescue compare m3.json m1.json m2.json
+                here:  etcd-rescue compare m1.json m3.json m2.json
   - diagnose: m3/2
     like: m3
     observed:
@@ -316,7 +316,7 @@ commands:
     apply: in-use
     prints: |
       etcd on m3 is healthy.
-      cluster   m2 and m1 are running and have a leader
+      cluster   m1 and m2 are running and have a leader
       checked   database, WAL, alarms, free space, configuration, certificates, other
                 members, reads, hashes, etcd's log
       next      nothing to do

@@ -166,7 +166,7 @@ commands:
     apply: in-use
     prints: |
       etcd on m3 is healthy.
-      cluster   m2 and m1 are running and have a leader
+      cluster   m1 and m2 are running and have a leader
       checked   database, WAL, alarms, free space, configuration, certificates, other
                 members, reads, hashes, etcd's log
       next      nothing to do

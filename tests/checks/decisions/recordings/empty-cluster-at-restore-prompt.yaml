@@ -144,7 +144,7 @@ commands:
     apply: in-use
     prints: |
       etcd on m1 is healthy.
-      cluster   m3 and m2 are running and have a leader
+      cluster   m2 and m3 are running and have a leader
       checked   database, WAL, alarms, free space, configuration, certificates, other
                 members, reads, hashes, etcd's log
       next      nothing to do

@@ -269,7 +269,7 @@ commands:
     apply: members-answer
     prints: |
       etcd on m1 has a cluster of its own, with the same cluster ID as m2 and m3.
-      evidence  m2 lists m2, m1 and m3
+      evidence  m2 lists m1, m2 and m3
                 keeping this disk loses nothing. Keeping m2 loses nothing
       cluster   m2 and m3 run as a separate cluster
       note      this data must not be started: it can make the other members exit

@@ -98,11 +98,11 @@ commands:
       etcd on m1 has lost quorum.
       evidence  1 of 3 voting members is available, and quorum requires 2 (etcd logs
                 "is starting a new election at term 2")
-      cluster   m3 and m2: no response within 2 s
+      cluster   m2 and m3: no response within 2 s
       data      term 2, index 70; a repair would lose nothing on this disk
-      note      if m3 and m2 can be started, do that instead; if they are running,
+      note      if m2 and m3 can be started, do that instead; if they are running,
                 check the network
-      question  are m3 and m2 switched off, or lost for good?
+      question  are m2 and m3 switched off, or lost for good?
       next      etcd-rescue apply /var/lib/etcd
   - diagnose: m3
     like: m1
@@ -243,5 +243,5 @@ commands:
       etcd on m2 cannot start: this member was removed from its cluster.
       evidence  member 79c4fb063b06262a is no longer in the member list (etcd logs
                 "the member has been permanently removed from the cluster")
-      cluster   m3 and m1 are running and have a leader
+      cluster   m1 and m3 are running and have a leader
       next      etcd-rescue rejoin /var/lib/etcd

@@ -172,12 +172,12 @@ commands:
       data      term 3, index 176; a repair would lose nothing on this disk
       also      etcd on m2 cannot start: this member was removed from its cluster.
       also      m2 has writes that its cluster lacks.
-      note      if their earlier data is lost for good, stop etcd on m3 and m1 and recover the best copy
-      next      on m3: etcd-rescue diagnose --json > m3.json
-                on m1: etcd-rescue diagnose --json > m1.json
+      note      if their earlier data is lost for good, stop etcd on m1 and m3 and recover the best copy
+      next      on m1: etcd-rescue diagnose --json > m1.json
+                on m3: etcd-rescue diagnose --json > m3.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m2.json
                 copy the files to this machine, then compare them:
-                here:  etcd-rescue compare m3.json m1.json m2.json
+                here:  etcd-rescue compare m1.json m3.json m2.json
   - diagnose: m3/2
     like: m3
     observed:
@@ -265,12 +265,12 @@ commands:
       data      term 3, index 176; a repair would lose nothing on this disk
       also      etcd on m1 cannot start: this member was removed from its cluster.
       also      m1 has writes that its cluster lacks.
-      note      if their earlier data is lost for good, stop etcd on m3 and m2 and recover the best copy
-      next      on m3: etcd-rescue diagnose --json > m3.json
-                on m2: etcd-rescue diagnose --json > m2.json
+      note      if their earlier data is lost for good, stop etcd on m2 and m3 and recover the best copy
+      next      on m2: etcd-rescue diagnose --json > m2.json
+                on m3: etcd-rescue diagnose --json > m3.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m1.json
                 copy the files to this machine, then compare them:
-                here:  etcd-rescue compare m3.json m2.json m1.json
+                here:  etcd-rescue compare m2.json m3.json m1.json
   - diagnose: m2/2
     like: m2
     observed:
@@ -290,12 +290,12 @@ commands:
       data      term 3, index 176; a repair would lose nothing on this disk
       also      etcd on m2 cannot start: this member was removed from its cluster.
       also      m2 has writes that its cluster lacks.
-      note      if their earlier data is lost for good, stop etcd on m3 and m1 and recover the best copy
-      next      on m3: etcd-rescue diagnose --json > m3.json
-                on m1: etcd-rescue diagnose --json > m1.json
+      note      if their earlier data is lost for good, stop etcd on m1 and m3 and recover the best copy
+      next      on m1: etcd-rescue diagnose --json > m1.json
+                on m3: etcd-rescue diagnose --json > m3.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m2.json
                 copy the files to this machine, then compare them:
-                here:  etcd-rescue compare m3.json m1.json m2.json
+                here:  etcd-rescue compare m1.json m3.json m2.json
   - compare: [m3/2, m1, m2/2]
     advice: {keep: m1, next: [compare, stop, wait, wait, rejoin, diagnose]}
     prints: |
@@ -303,8 +303,8 @@ commands:
       because   each history may have data that you want
                 m2: it is equally good
                 m3: its history has forked from that of m1
-      diverged  m3 and m1 have committed different entries from index 99 on
-                m3 and m2 have committed different entries from index 99 on
+      diverged  m1 and m3 have committed different entries from index 99 on
+                m2 and m3 have committed different entries from index 99 on
       choice    keeping m1 loses 11 to 18 writes that only m3 has
                 keeping m3 loses 69 to 76 writes that only m1 and m2 have
     depends_on_timing: true

@@ -255,7 +255,7 @@ commands:
     apply: in-use
     prints: |
       etcd on m2 is healthy.
-      cluster   m3 and m1 are running and have a leader
+      cluster   m1 and m3 are running and have a leader
       checked   database, WAL, alarms, free space, configuration, certificates, other
                 members, reads, hashes, etcd's log
       next      nothing to do

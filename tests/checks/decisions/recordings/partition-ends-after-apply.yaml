@@ -174,7 +174,7 @@ commands:
     prints: |
       etcd on m1 is not running.
       evidence  no problem was found that would prevent etcd from starting
-      cluster   m3 and m2 are running and have a leader
+      cluster   m2 and m3 are running and have a leader
       checked   database, WAL, alarms, free space, configuration, certificates, other
                 members, etcd's log
       note      if etcd exits again, replace this member:
@@ -251,7 +251,7 @@ commands:
     apply: in-use
     prints: |
       etcd on m2 is healthy.
-      cluster   m3 and m1 are running and have a leader
+      cluster   m1 and m3 are running and have a leader
       checked   database, WAL, alarms, free space, configuration, certificates, other
                 members, reads, hashes, etcd's log
       next      nothing to do

@@ -125,7 +125,7 @@ commands:
       etcd on m2 cannot start: its database is corrupt.
       evidence  page 5: the page has the wrong page ID 0 in its header (etcd logs
                 "assertion failed: Page expected to be: 5, but self identifies as 0")
-      cluster   m3 and m1 are running and have a leader
+      cluster   m1 and m3 are running and have a leader
       next      etcd-rescue rejoin /var/lib/etcd
   - diagnose: m2/2
     like: m2
@@ -191,7 +191,7 @@ commands:
     prints: |
       An earlier rejoin of m2 has not finished.
       evidence  the new member is still a learner
-      cluster   m3 and m1 are running and have a leader, so no data is at risk
+      cluster   m1 and m3 are running and have a leader, so no data is at risk
       next      etcd-rescue rejoin /var/lib/etcd
   - diagnose: m3
     like: m2/2
@@ -346,9 +346,9 @@ commands:
       etcd on m2 has lost quorum.
       evidence  1 of 3 voting members is available, and quorum requires 2 (etcd logs
                 "is starting a new election at term 4")
-      cluster   m3 and m1: no response within 2 s
+      cluster   m1 and m3: no response within 2 s
       data      term 4, index 138; a repair would lose nothing on this disk
-      note      if m3 and m1 can be started, do that instead; if they are running,
+      note      if m1 and m3 can be started, do that instead; if they are running,
                 check the network
-      question  are m3 and m1 switched off, or lost for good?
+      question  are m1 and m3 switched off, or lost for good?
       next      etcd-rescue apply /var/lib/etcd

@@ -121,7 +121,7 @@ commands:
       etcd on m2 cannot start: its database is corrupt.
       evidence  page 4: the page has the wrong page ID 0 in its header (etcd logs
                 "assertion failed: Page expected to be: 4, but self identifies as 0")
-      cluster   m3 and m1 are running and have a leader; http://10.77.0.101:2380: no
+      cluster   m1 and m3 are running and have a leader; http://10.77.0.101:2380: no
                 response within 2 s
       note      rejoin: the learner http://10.77.0.101:2380 was added and has never
                 started, so etcd accepts no further learner
@@ -229,7 +229,7 @@ commands:
       etcd on m2 cannot start: its database is corrupt.
       evidence  page 4: the page has the wrong page ID 0 in its header (etcd logs
                 "assertion failed: Page expected to be: 4, but self identifies as 0")
-      cluster   m3 and m1 are running and have a leader; http://10.77.0.101:2380: no
+      cluster   m1 and m3 are running and have a leader; http://10.77.0.101:2380: no
                 response within 2 s
       next      etcd-rescue rejoin /var/lib/etcd
   - diagnose: m1
@@ -297,7 +297,7 @@ commands:
     apply: in-use
     prints: |
       etcd on m1 is healthy.
-      cluster   m3 and m2 are running and have a leader
+      cluster   m2 and m3 are running and have a leader
       checked   database, WAL, alarms, free space, configuration, certificates, other
                 members, reads, hashes, etcd's log
       next      nothing to do

@@ -102,14 +102,14 @@ commands:
     prints: |
       etcd on m1 cannot start: this member was removed from its cluster.
       evidence  member 69d88a3f5ae88b6f is no longer in the member list (etcd logs "the member has been permanently removed from the cluster")
-      cluster   m3 and m2: connection refused
+      cluster   m2 and m3: connection refused
       data      term 2, index 70; a repair would lose nothing on this disk
-      note      if quorum is lost for good, stop etcd on m3 and m2 and recover the best copy
-      next      on m3: etcd-rescue diagnose --json > m3.json
-                on m2: etcd-rescue diagnose --json > m2.json
+      note      if quorum is lost for good, stop etcd on m2 and m3 and recover the best copy
+      next      on m2: etcd-rescue diagnose --json > m2.json
+                on m3: etcd-rescue diagnose --json > m3.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m1.json
                 copy the files to this machine, then compare them:
-                here:  etcd-rescue compare m3.json m2.json m1.json
+                here:  etcd-rescue compare m2.json m3.json m1.json
   - diagnose: m3
     like: m1
     observed:
@@ -214,14 +214,14 @@ commands:
     prints: |
       etcd on m1 cannot start: this member was removed from its cluster.
       evidence  member 69d88a3f5ae88b6f is no longer in the member list (etcd logs "the member has been permanently removed from the cluster")
-      cluster   m3 and m2: connection refused
+      cluster   m2 and m3: connection refused
       data      term 2, index 70; a repair would lose nothing on this disk
-      note      if quorum is lost for good, stop etcd on m3 and m2 and recover the best copy
-      next      on m3: etcd-rescue diagnose --json > m3.json
-                on m2: etcd-rescue diagnose --json > m2.json
+      note      if quorum is lost for good, stop etcd on m2 and m3 and recover the best copy
+      next      on m2: etcd-rescue diagnose --json > m2.json
+                on m3: etcd-rescue diagnose --json > m3.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m1.json
                 copy the files to this machine, then compare them:
-                here:  etcd-rescue compare m3.json m2.json m1.json
+                here:  etcd-rescue compare m2.json m3.json m1.json
   - compare: [m3, m2, m1/2]
     advice: {keep: m2, next: [stop, stop, apply, diagnose]}
     prints: |
@@ -231,8 +231,8 @@ commands:
                 applied fewer entries (up to 79)
                 m1: it was removed from the cluster; only a restore with a new member
                 ID could use it
-      warning   m2 is corrupt, but no other survivor is better: backend-damaged: the
-                database is corrupt: page 5 is corrupt
+      warning   m2 is corrupt, but no other survivor is better: the database is
+                corrupt: page 5 is corrupt
       next      1. stop the other members, and wait until etcd has exited:
                 on m3: systemctl stop etcd
                 on m1: systemctl stop etcd
@@ -291,7 +291,7 @@ commands:
       etcd on m1 cannot start: this member was removed from its cluster.
       evidence  member 69d88a3f5ae88b6f is no longer in the member list (etcd logs
                 "the member has been permanently removed from the cluster")
-      cluster   m3 and m2 are running and have a leader, so no data is at risk
+      cluster   m2 and m3 are running and have a leader, so no data is at risk
       next      etcd-rescue rejoin /var/lib/etcd
   - diagnose: m3/2
     like: m1/3

@@ -160,12 +160,12 @@ commands:
       evidence  cluster ID mismatch: m3 has fb2a1dda88565b, and m1 has 6315452a6f1edd47 (etcd logs "cluster ID mismatch")
                 this disk has 16 writes, and m1 has 63 writes
       data      term 2, index 23; a repair would lose nothing on this disk
-      note      if a common state is lost for good, stop etcd on m2 and m1 and recover the best copy
-      next      on m2: etcd-rescue diagnose --json > m2.json
-                on m1: etcd-rescue diagnose --json > m1.json
+      note      if a common state is lost for good, stop etcd on m1 and m2 and recover the best copy
+      next      on m1: etcd-rescue diagnose --json > m1.json
+                on m2: etcd-rescue diagnose --json > m2.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m3.json
                 copy the files to this machine, then compare them:
-                here:  etcd-rescue compare m2.json m1.json m3.json
+                here:  etcd-rescue compare m1.json m2.json m3.json
   - diagnose: m2
     like: m3
     observed:
@@ -211,12 +211,12 @@ commands:
       evidence  cluster ID mismatch: m2 has fb2a1dda88565b, and m1 has 6315452a6f1edd47 (etcd logs "cluster ID mismatch")
                 this disk has 16 writes, and m1 has 63 writes
       data      term 2, index 23; a repair would lose nothing on this disk
-      note      if a common state is lost for good, stop etcd on m3 and m1 and recover the best copy
-      next      on m3: etcd-rescue diagnose --json > m3.json
-                on m1: etcd-rescue diagnose --json > m1.json
+      note      if a common state is lost for good, stop etcd on m1 and m3 and recover the best copy
+      next      on m1: etcd-rescue diagnose --json > m1.json
+                on m3: etcd-rescue diagnose --json > m3.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m2.json
                 copy the files to this machine, then compare them:
-                here:  etcd-rescue compare m3.json m1.json m2.json
+                here:  etcd-rescue compare m1.json m3.json m2.json
   - diagnose: m1/2
     like: m3
     observed:
@@ -304,12 +304,12 @@ commands:
       evidence  cluster ID mismatch: m3 has fb2a1dda88565b, and m1 has 6315452a6f1edd47 (etcd logs "cluster ID mismatch")
                 this disk has 16 writes, and m1 has 63 writes
       data      term 2, index 23; a repair would lose nothing on this disk
-      note      if a common state is lost for good, stop etcd on m2 and m1 and recover the best copy
-      next      on m2: etcd-rescue diagnose --json > m2.json
-                on m1: etcd-rescue diagnose --json > m1.json
+      note      if a common state is lost for good, stop etcd on m1 and m2 and recover the best copy
+      next      on m1: etcd-rescue diagnose --json > m1.json
+                on m2: etcd-rescue diagnose --json > m2.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m3.json
                 copy the files to this machine, then compare them:
-                here:  etcd-rescue compare m2.json m1.json m3.json
+                here:  etcd-rescue compare m1.json m2.json m3.json
   - compare: [m2, m1/2, m3/2]
     advice: {keep: m1, next: [compare, stop, stop, rejoin, rejoin, diagnose]}
     prints: |
@@ -382,7 +382,7 @@ commands:
     apply: in-use
     prints: |
       etcd on m3 is healthy.
-      cluster   m2 and m1 are running and have a leader
+      cluster   m1 and m2 are running and have a leader
       checked   database, WAL, alarms, free space, configuration, certificates, other
                 members, reads, hashes, etcd's log
       next      nothing to do

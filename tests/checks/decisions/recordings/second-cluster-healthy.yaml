@@ -131,10 +131,10 @@ commands:
     advice: {cause: cluster-split, next: [rejoin]}
     apply: members-answer
     prints: |
-      etcd on m1 has a cluster of its own, with the same cluster ID as m3 and m2.
-      evidence  m2 lists m3, m1 and m2
+      etcd on m1 has a cluster of its own, with the same cluster ID as m2 and m3.
+      evidence  m2 lists m1, m2 and m3
                 this disk has 46 writes, and m2 has 155 writes
-      cluster   m3 and m2 run as a separate cluster
+      cluster   m2 and m3 run as a separate cluster
       next      etcd-rescue rejoin /var/lib/etcd --endpoints=https://10.77.0.2:2379
   - diagnose: m3
     like: m1

@@ -182,8 +182,8 @@ commands:
       m3 has the best copy, and has to be recovered.
       because   m3: its Raft log ends at term 4, index 86
                 m1: its Raft log ends in an older term (term 3, index 70)
-      warning   m3 is corrupt, but no other survivor is better: backend-damaged: the
-                database is corrupt: page 5 is corrupt
+      warning   m3 is corrupt, but no other survivor is better: the database is
+                corrupt: page 5 is corrupt
       question  is m2 switched off, or lost for good?
       if no     check the network, then compare the reports of all members
       next      1. stop the other members, and wait until etcd has exited:
@@ -270,7 +270,7 @@ commands:
     apply: in-use
     prints: |
       etcd on m3 is healthy.
-      cluster   m2 and m1 are running and have a leader
+      cluster   m1 and m2 are running and have a leader
       checked   database, WAL, alarms, free space, configuration, certificates, other
                 members, reads, hashes, etcd's log
       next      nothing to do
