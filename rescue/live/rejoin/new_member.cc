@@ -142,6 +142,14 @@ Status NewMember::CheckQuota(const Cluster& cluster, const ClusterMember& own,
                           "stop all writes",
                           FormatSize(leader.db_size)),
               "set this member's --quota-backend-bytes to the value of the other members");
+  // Without a Raft snapshot, a new member also replays the writes that were compacted since.
+  if (quota_ > leader.db_size) {
+    error.message = fmt::format(
+        "rejoin: the new member reached its quota of {} while it caught up, which would stop all "
+        "writes",
+        FormatSize(quota_));
+    error.hint = "raise this member's --quota-backend-bytes, and defragment it after it has joined";
+  }
   error.steps = {{.sentence = error.hint}};
   return Fail(std::move(error));
 }
