@@ -2,6 +2,8 @@
 // CMake generates Catch2 3's headers, and each of them includes this one.
 #pragma once
 
+#if __has_include(<catch2/catch.hpp>)  // clang-tidy also reads this file beside Catch2 3
+
 #include <catch2/catch.hpp>
 #include <string>
 
@@ -21,3 +23,5 @@ inline auto ContainsSubstring(const std::string& text) { return Contains(text); 
 }  // namespace Matchers
 
 }  // namespace Catch
+
+#endif

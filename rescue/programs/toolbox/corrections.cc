@@ -62,7 +62,7 @@ bool IsLikelyMisspelling(std::string typed, std::string option) {
 // empty string.
 std::string GuessOption(const CLI::App& command, const std::string& typed) {
   if (typed.size() <= 2) return typed;
-  const std::string name =
+  std::string name =
       "--" + LowerCase(typed.substr(std::min(typed.find_first_not_of('-'), typed.size())));
   const std::vector<std::string> all = AllLongOptions(ProgramOf(command));
   if (compat::Contains(all, name)) return name;

@@ -21,6 +21,7 @@ std::vector<std::string> SubcommandNames(const CLI::App& parent) {
 
 // Removes a command's name from the front of `words`. Returns the program itself if there is none.
 const CLI::App& TakeCommand(const CLI::App& parent, std::span<const std::string>& words) {
+  // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): no command is a temporary
   if (words.empty() || !compat::Contains(SubcommandNames(parent), words.front())) return parent;
   const CLI::App& command = *parent.get_subcommand(words.front());
   words = words.subspan(1);

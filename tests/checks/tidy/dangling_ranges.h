@@ -27,6 +27,8 @@ class DanglingRanges final : public clang::RecursiveASTVisitor<DanglingRanges> {
   static bool HoldsViews(clang::QualType type) {
     const std::string text = type.getCanonicalType().getAsString();
     const llvm::StringRef name = text;
+    // The pointers in a braced list are string literals.
+    if (name.contains("initializer_list<")) return name.contains("_view<");
     return !name.contains("owning_view<") && (name.contains("_view<") || name.contains("span<") ||
                                               name.contains("proxy<") || name.contains('*'));
   }
