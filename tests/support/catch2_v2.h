@@ -5,6 +5,8 @@
 #if __has_include(<catch2/catch.hpp>)  // clang-tidy also reads this file beside Catch2 3
 
 #include <catch2/catch.hpp>
+#include <deque>
+#include <stack>
 #include <string>
 
 namespace Catch {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <algorithm>
+#include <charconv>  // which a later <chrono> includes
 #include <cstdint>
 #include <expected>
 #include <functional>
