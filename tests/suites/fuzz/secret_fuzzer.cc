@@ -18,7 +18,9 @@ constexpr std::string_view kTexts[] = {
     R"(the field "salt" is missing)",
     R"("key" is not valid base)",
     R"("salt" is not valid base)",
+    R"("key" has  byte, expected  to )",
     R"("key" has  bytes, expected  to )",
+    R"("salt" has  byte, expected  to )",
     R"("salt" has  bytes, expected  to )",
     R"(expected {"key": "...", "salt": "..."})",
     R"(expected "," or "}")",
@@ -26,6 +28,7 @@ constexpr std::string_view kTexts[] = {
     R"(expected a closing quote)",
     R"(only the fields "key" and "salt" are allowed, once each)",
     R"(only kms://cluster-kms URIs are supported, not external key services)",
+    R"(the input ( character) is not in a known format)",
     R"(the input ( characters) is not in a known format)",
 };
 
