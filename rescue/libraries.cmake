@@ -100,7 +100,7 @@ endif()
 # add_labeled_test(NAME LABEL COMMAND...): every unit test has the label "unit". If the quick run
 # takes only a sample of it, a second test with the label "exhaustive" runs that part in full.
 function(add_labeled_test name label)
-  if(is_plain_build AND label STREQUAL exhaustive)
+  if(is_plain_build AND label STREQUAL "exhaustive")
     return()
   endif()
   add_test(NAME ${name} COMMAND ${ARGN})
