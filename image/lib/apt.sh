@@ -21,7 +21,11 @@ mirror() {
     update_package_lists >&2
     uri=$(listed_mirror)
   fi
-  : "${uri:=http://deb.debian.org/debian}"
+  # Ubuntu's apt lists no Debian mirror, but debootstrap has a default one.
+  if [ -z "$uri" ] && [ -r /usr/sbin/debootstrap ]; then
+    uri=$(sed -n 's/^DEF_MIRROR="\(.*\)"$/\1/p' /usr/sbin/debootstrap)
+  fi
+  [ -n "$uri" ] || die "apt lists no Debian mirror: check the network, or set ETCD_RESCUE_MIRROR to the URI of one"
   printf '%s\n' "${uri%/}"
 }
 
