@@ -67,17 +67,20 @@ UsageError ExplainMissingCommand(const CLI::App& parent, std::span<const std::st
 }
 
 // etcdutl and etcdctl take the snapshot as an operand, which is the data directory here.
-void NameSnapshotOperand(const CLI::App& command, Correction& typed) {
+// Returns the option that the operand was given, or an empty string.
+std::string NameSnapshotOperand(const CLI::App& command, Correction& typed) {
   const bool saves = command.get_name() == "save";
   const bool restores = command.get_option_no_throw("--to-revision") != nullptr;
-  const std::string option = saves ? "--out" : "--from";
-  if ((!saves && !restores) || typed.Has(option)) return;
+  std::string option = saves ? "--out" : "--from";
+  if ((!saves && !restores) || typed.Has(option)) return {};
   const auto snapshot = std::ranges::find_if(typed.arguments, [&](const Argument& argument) {
     std::error_code error;
     return argument.option.empty() && !std::filesystem::is_directory(*argument.value, error) &&
            (argument.value->ends_with(".db") || (typed.Has("--data-dir") && !typed.Has("--disk")));
   });
-  if (snapshot != typed.arguments.end()) snapshot->option = option;
+  if (snapshot == typed.arguments.end()) return {};
+  snapshot->option = option;
+  return option;
 }
 
 // Adds each missing option with a placeholder.
@@ -152,6 +155,11 @@ UsageError ExplainParseError(const CLI::App& program, std::vector<std::string> w
   if (was_misplaced) {
     typed.problems.insert(typed.problems.begin(), "options must come after the command");
   }
+  // In "apply --data-dir DIR snapshot.db", CLI11 takes the snapshot for an extra argument.
+  if (const std::string option = NameSnapshotOperand(command, typed);
+      !option.empty() && typed.problems.empty() && error.get_name() == "ExtrasError") {
+    typed.problems = {"a snapshot must be named with " + option};
+  }
   UsageError usage{typed.problems,
                    fmt::format("run `etcd-rescue help {}` for usage", CommandName(command))};
   if (usage.problems.empty()) {
@@ -162,7 +170,6 @@ UsageError ExplainParseError(const CLI::App& program, std::vector<std::string> w
   if (arguments.empty() && !FirstExample(command).empty()) {
     usage.hint = "follow this example: " + FirstExample(command);
   } else if (typed.is_complete) {
-    NameSnapshotOperand(command, typed);
     AddRequiredOptions(command, typed);
     // A guess must not be carried out without showing its plan.
     if (compat::Contains(arguments, "--yes")) typed.Remove("--yes");

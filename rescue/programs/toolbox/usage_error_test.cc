@@ -17,6 +17,7 @@ TEST_CASE("AWrongOptionGetsTheCorrectedCommand") {
   const std::pair<std::string, std::string> cases[] = {
       {"apply new --form snap.db", "apply new --from snap.db"},
       {"apply new --form snap.db --yes", "apply new --from snap.db"},
+      {"apply --data-dir new snap.db", "apply --data-dir new --from snap.db"},
       {"plan --datadir=it's", R"(plan --data-dir='it'\''s')"},
       {"plan --data new -json", "plan --data-dir new --json"},
       {"undo new -y", "undo new --yes"},
