@@ -4,7 +4,11 @@
 # sanitizers. That pays only for the libraries that loop over every page, key or WAL entry. The
 # presets give all others a lower level.
 set(RESCUE_COLD_OPTIMIZATION "" CACHE STRING "optimization flag for the libraries whose speed does not matter")
-set(hot_libraries base edit bolt raftlog kubernetes mvcc inspect plan backup undelete)
+set(hot_libraries base edit bolt raftlog kubernetes mvcc inspect plan backup)
+# The unit tests of this one have too little data to repay it.
+if(NOT RESCUE_SANITIZE)
+  list(APPEND hot_libraries undelete)
+endif()
 if(RESCUE_COLD_OPTIMIZATION)
   set(cold_level cold)
 else()
@@ -29,8 +33,10 @@ set(test_batch_2 inspect backup causes procedures report decisions datadir clust
 
 # These check a decision or a repair on every case of a model, which takes minutes under sanitizers.
 # CI runs a sample of them under sanitizers, and all of it with the libraries as they are shipped.
-set(model_checks causes/worlds_test inspect/forks_test inspect/reconstruct_test inspect/recovery_test
-                 plan/read_error_test session/cases_test session/interrupted_apply_test)
+set(model_checks backup/restore_builder_test bolt/transaction_model_test causes/worlds_test edit/crash_test
+                 edit/overlay_test inspect/forks_test inspect/reconstruct_test inspect/recovery_test
+                 plan/read_error_test plan/revision_bump_test session/cases_test session/interrupted_apply_test
+                 session/page_size_test session/storage_test)
 set(model_check_helpers session/survivor_damage_test)
 
 # share_headers(TARGET KIND): the common headers are parsed once for all targets of a kind, which is
@@ -110,7 +116,7 @@ function(add_labeled_test name label)
   if(may_lack_namespaces AND name MATCHES "^toolbox/")
     set_tests_properties(${name} PROPERTIES RUN_SERIAL ON)
   endif()
-  if(label STREQUAL exhaustive)
+  if(label STREQUAL "exhaustive")
     set_tests_properties(${name} PROPERTIES RESOURCE_GROUPS processor:1)
   endif()
 endfunction()
