@@ -4,16 +4,18 @@ Afterwards it has over 10,000 Raft entries and a Raft snapshot, so that a new me
 leader's database. Its first WAL segment is purged, and it has been compacted repeatedly. Nearly all
 revisions are heartbeats, and a few are objects.
 
-The running cluster is aged, which takes 1.5 s of CPU time for each member. Cached data would not
+The running cluster is aged, which takes about 1 s of CPU time for each member. Cached data would not
 fit: its member IDs, WAL and snapshots depend on the peer URLs and on the order of joining, which
 differ between the cases.
 """
 
+import contextlib
 import fcntl
 import os
 import pathlib
 
 from . import check, wal
+from .descriptors import borrowed_descriptor
 from .pipeline import field
 from .waiting import wait_until
 
@@ -22,7 +24,8 @@ PERIODS, PERIODS_IN_WAL = 14, 4  # A period is the five minutes between two comp
 REVISIONS_IN_PERIOD = 450
 KEPT_SNAPSHOTS = 5  # etcd's default for --max-snapshots
 FIRST_SEGMENT = "%016x-%016x.wal" % (0, 0)
-# Together with the earlier periods, these just fill a WAL segment of 64,000,000 bytes.
+SEGMENT_BYTES = 64_000_000
+# Together with the earlier periods, these just fill a WAL segment.
 CONFLICTS, CONFLICT_BYTES = 3940, 16000
 
 LEASES = ("kube-node-lease/node-0", "kube-node-lease/node-1", "kube-node-lease/node-2",
@@ -72,17 +75,34 @@ class _History:
         if number > 0:
             wait_until("a compaction", compact)
 
-    def fill_wal_segment(self):
+    def add_conflicts(self, size):
         """Updates that fail with a conflict take space in the WAL, but none in the database."""
         key = b"/registry/configmaps/default/large"
         has_version_1 = field(3, key) + field(4, 1)
-        put = field(1, key) + field(2, b"x" * CONFLICT_BYTES)
+        put = field(1, key) + field(2, b"x" * size)
         missing = [field(1, has_version_1) + field(2, field(2, put))] * CONFLICTS
 
         def send():
             del missing[:len(self._pipeline.call("KV/Txn", missing))]
             return not missing
-        wait_until("a full WAL segment", send)
+        wait_until("the conflicts", send)
+
+
+def _end_first_segments(history, wal_directories):
+    """Makes each member start its second WAL segment.
+
+    etcd does that when its file offset has passed the size of a segment. Moving the offset is much
+    cheaper than replicating that much data. It leaves a gap, but only in the segment that is purged.
+    """
+    with contextlib.ExitStack() as stack:
+        segments = [stack.enter_context(borrowed_descriptor(os.path.join(directory, FIRST_SEGMENT)))
+                    for directory in wal_directories]
+        if None in segments:
+            history.add_conflicts(CONFLICT_BYTES)
+            return
+        history.add_conflicts(0)
+        for segment in segments:
+            os.lseek(segment, SEGMENT_BYTES, os.SEEK_SET)
 
 
 def _purge_first_segment(directory):
@@ -119,7 +139,7 @@ def age(pipeline, directories):
     history = _History(pipeline)
     for number in range(PERIODS):
         if number == PERIODS - PERIODS_IN_WAL:
-            history.fill_wal_segment()
+            _end_first_segments(history, [wal_directory for wal_directory, _ in directories])
         history.add_period(number)
     for wal_directory, snap_directory in directories:
         _purge_first_segment(wal_directory)
