@@ -28,6 +28,14 @@ def content_hash(path):
     return digest.hexdigest()
 
 
+def without_trailing_zeros(content):
+    """Like rstrip, which takes a fifth of a second for the zeros of one WAL segment."""
+    end = len(content)
+    while content.endswith(_ZEROS, 0, end):
+        end -= _CHUNK
+    return content[:end].rstrip(b"\0")
+
+
 def _attributes(path):
     try:
         return {name: os.getxattr(path, name, follow_symlinks=False).hex()

@@ -3,6 +3,8 @@
 import collections
 import dataclasses
 
+from etcdlab.folder import without_trailing_zeros
+
 from .files import BLOCK
 from .load import GRANTED, write_number
 
@@ -21,7 +23,7 @@ class Comparison:
 
 def read_contents(directory):
     """Returns the content of each file, without the zeros and fillers that make up most of a WAL."""
-    return [path.read_bytes().rstrip(b"\0").replace(b"c" * BLOCK, b"")
+    return [without_trailing_zeros(path.read_bytes()).replace(b"c" * BLOCK, b"")
             for path in directory.glob("member/*/*")]
 
 

@@ -6,6 +6,7 @@ A "disk" is the state of a data directory at one moment: {path: (length, {block 
 import dataclasses
 
 from etcdlab import check
+from etcdlab.folder import without_trailing_zeros
 
 BLOCK = 4096
 ZEROS = bytes(BLOCK)
@@ -66,7 +67,7 @@ def read_files(directory):
         if path.is_file():
             file = files[str(path.relative_to(directory))] = File()
             content = path.read_bytes()
-            file.write(BEFORE, 0, content.rstrip(b"\0"))
+            file.write(BEFORE, 0, without_trailing_zeros(content))
             file.extend(BEFORE, len(content))
     return files
 
