@@ -32,7 +32,6 @@ class Bench:
     alone = True    # does a case begin on a network of its own?
     seeded = False  # are the cases random?
     can_record = False  # do the cases have recordings (recording.py)?
-    only_long = ()  # cases that only --long runs
     repeats = 1     # how often does --long run each of them?
 
     def __init__(self, options, name, seed):
@@ -183,7 +182,6 @@ def _names(tier, groups, long, bench):
     draw = _generator(tier)
     groups = regressions.separate(tier, groups)
     stems = [name for group in groups for name in (list(group) * bench.repeats if long else [draw.choice(list(group))])]
-    stems = [stem for stem in stems if long or stem not in bench.only_long]
     return ["%s-%d" % (stem, draw.randrange(1 << 20)) for stem in stems] if bench.seeded else stems
 
 

@@ -28,9 +28,6 @@ OTHER_UUID = "00000000-0000-4000-8000-000000000000"
 class Bench(TierBench):
     """Besides: a small state disk that all cases of a run share, and machines."""
 
-    # CI has no time for these. Its other cases also boot with a job, and with JSON-RPC.
-    only_long = ("fleet-of-two", "late-scsi-disk-two-cpus-hvc")
-
     def __init__(self, options, name, seed):
         super().__init__(options, name, seed)
         if vm.ACCELERATOR not in os.environ:
