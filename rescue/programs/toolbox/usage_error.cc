@@ -155,16 +155,17 @@ UsageError ExplainParseError(const CLI::App& program, std::vector<std::string> w
   if (was_misplaced) {
     typed.problems.insert(typed.problems.begin(), "options must come after the command");
   }
+  const bool has_extras = dynamic_cast<const CLI::ExtrasError*>(&error) != nullptr;
   // In "apply --data-dir DIR snapshot.db", CLI11 takes the snapshot for an extra argument.
   if (const std::string option = NameSnapshotOperand(command, typed);
-      !option.empty() && typed.problems.empty() && error.get_name() == "ExtrasError") {
+      !option.empty() && typed.problems.empty() && has_extras) {
     typed.problems = {"a snapshot must be named with " + option};
   }
   UsageError usage{typed.problems,
                    fmt::format("run `etcd-rescue help {}` for usage", CommandName(command))};
   if (usage.problems.empty()) {
     // CLI11 would print extra arguments backwards, and one of them may be a secret.
-    usage.problems = {error.get_name() == "ExtrasError" ? "too many arguments" : error.what()};
+    usage.problems = {has_extras ? "too many arguments" : error.what()};
     if (error.get_name() != "RequiredError" && error.get_name() != "RequiresError") return usage;
   }
   if (arguments.empty() && !FirstExample(command).empty()) {

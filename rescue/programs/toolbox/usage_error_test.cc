@@ -91,7 +91,8 @@ TEST_CASE("AUsageErrorNeverRepeatsASecret") {
         "plan new --passphrase hunter2", "plan new --secrt=hunter2", "plan new --token=hunter2",
         "plan --pin hunter2 --jsno", "plan new --password --hunter2", "derive-key hunter2",
         "rejoin --user root:hunter2 --jsno", "--user root:hunter2 member list",
-        "defrag --whatever hunter2", "plan new --form s3://a:hunter2@b/c"}) {
+        "inspect --data-dir new hunter2", "defrag --whatever hunter2",
+        "plan new --form s3://a:hunter2@b/c"}) {
     CAPTURE(line);
     CHECK_FALSE(RejectionOf(line).contains("hunter2"));
   }
