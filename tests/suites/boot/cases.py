@@ -10,7 +10,7 @@ import shutil
 import subprocess
 import sys
 
-from etcdlab import check, versions
+from etcdlab import check, node_boot, versions
 from etcdlab.tier import REPOSITORY
 from etcdlab.tier import Bench as TierBench
 
@@ -59,9 +59,18 @@ class Bench(TierBench):
         uuid = disaster.run([os.path.join(REPOSITORY, "tests/uml/make-state-disk"), "--out", os.path.join(folder, "state.img"), "--size",
                              str(disaster.disk_mib(tree)), "--secret", secret, "--tree", tree, "--argon2-memory", "1024"]).strip()
         disaster.save_snapshot(os.path.join(cluster, "survivor/member/snap/db"), os.path.join(folder, "snapshot.db"))
+        shutil.copy(os.path.join(cluster, "expected.json"), folder)
         shutil.rmtree(cluster)
         shutil.rmtree(tree)
         disaster.write(os.path.join(folder, "uuid"), uuid)
+
+    def expected_writes(self):
+        """Returns the path of the file that lists the acknowledged writes on the state disk."""
+        return os.path.join(self.once("state", self._make_state_disk), "expected.json")
+
+    def boot_node(self, image, secret):
+        """Boots a node from the rescued state disk, which must serve every acknowledged write. Returns a summary."""
+        return node_boot.judge(image, secret, self.path("node"), self.expected_writes())
 
     @contextlib.contextmanager
     def disk_key(self, secret, uuid):
