@@ -136,6 +136,13 @@ def make_tree(survivor: str, expected: Expected, tree: str) -> None:
     for name in ("ca.crt", "ca.key", "server.crt", "server.key", "peer.crt", "peer.key"):
         write(os.path.join(tree, "kubernetes/pki/etcd", name), f"stands for the node's {name}\n",
               0o644 if name.endswith(".crt") else 0o600)
+    add_boot_files(tree)
+
+
+def add_boot_files(tree: str) -> None:
+    """Adds what a node needs on its volume to boot: the sources of its bind mounts, and the state that its initrd reads."""
+    for name in ("var", "kubernetes", "etccni", "opt"):
+        os.makedirs(os.path.join(tree, name), exist_ok=True)
     write(os.path.join(tree, "constellation/node_state.json"),
           json.dumps({"Role": "ControlPlane", "MeasurementSalt": base64.b64encode(os.urandom(32)).decode()}))
 

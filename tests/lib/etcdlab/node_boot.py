@@ -23,10 +23,11 @@ PATIENCE = 600  # seconds for a whole boot, on a very busy machine
 
 # The stages at which a boot can fail, with the logs that explain each.
 STAGES = {
-    "initrd": ("prepare-state-disk.log",),         # the token, the key, ext4 or node_state.json
+    "initrd": ("prepare-state-disk.log",),  # the token, the key, ext4 or node_state.json
     "mount": ("systemd-makefs*.log", "mount.log"),  # local-fs.target
-    "etcd": ("etcd.log",),                         # etcd has exited
-    "clients": ("clients.log",),                   # etcd runs, but does not serve
+    "etcd": ("etcd.log",),  # etcd has exited
+    "kubelet": ("containerd.log", "kubelet.log"),  # only with the files of tests/suites/kubelet
+    "clients": ("clients.log",),  # etcd runs, but does not serve
 }
 ETCD_ERROR = re.compile(r'"level":"(fatal|panic)"|^panic:')
 

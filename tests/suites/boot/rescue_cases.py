@@ -49,7 +49,8 @@ def with_secure_boot_from_a_vhd(bench):
                              credentials={vm.JOB_CREDENTIAL: job})) as running:
         words, found = memory.watched(running, bench, needles)
     memory.nothing_left(found)
-    return f"{words}; while the volume was open memory held {', '.join(sorted(found['open']))}; afterwards nothing"
+    booted = bench.boot_node(image, secret)
+    return f"{words}; while the volume was open memory held {', '.join(sorted(found['open']))}; afterwards nothing; {booted}"
 
 
 def with_all_on_a_vmdk(bench):
@@ -63,7 +64,7 @@ def with_all_on_a_vmdk(bench):
         words = done(running)
         start = disaster.FIRST_LINE.search(running.console).start()
         screens.keep(bench, "job.txt", running.console[start:].decode(errors="replace"), screens.STAGES_END)
-    return words
+    return f"{words}; {bench.boot_node(image, secret)}"
 
 
 def a_late_disk_is_waited_for(bench):
@@ -87,7 +88,7 @@ def a_late_disk_is_waited_for(bench):
     for moment in memory.MOMENTS_AFTER:
         keys = [name for name in found[moment] if name in needles.disk]
         check(not keys, f"memory still holds, at {moment}: {keys}")
-    return f"{words}; left of the credential: {', '.join(found['result']) or 'nothing'}"
+    return f"{words}; left of the credential: {', '.join(found['result']) or 'nothing'}; {bench.boot_node(image, secret)}"
 
 
 def a_backup_on_a_second_disk_is_restored(bench):
