@@ -178,7 +178,7 @@ NodeKind K3sFamily() {
        // A server that still runs would join by itself as soon as its node is deleted.
        .others =
            {There("systemctl stop k3s; mv /var/lib/rancher/k3s/server/db /root/db-$(date +%s)"),
-            ConfirmReset(), Here("k3s kubectl delete node NODE --ignore-not-found"),
+            ConfirmReset(), DeletesNode(Here("k3s kubectl delete node NODE --ignore-not-found")),
             Here("cat /var/lib/rancher/k3s/server/token"),
             There(Sentence("in /etc/rancher/k3s/config.yaml, set `token` to the token printed "
                            "above and `server` to https://HERE:6443 (and take --server and "
@@ -229,8 +229,9 @@ NodeKind Rke2Family() {
        .others = {There("systemctl stop rke2-server; rke2-killall.sh; mv "
                         "/var/lib/rancher/rke2/server/db /root/db-$(date +%s)"),
                   ConfirmReset(),
-                  Here("/var/lib/rancher/rke2/bin/kubectl --kubeconfig /etc/rancher/rke2/rke2.yaml "
-                       "delete node NODE --ignore-not-found"),
+                  DeletesNode(Here(
+                      "/var/lib/rancher/rke2/bin/kubectl --kubeconfig /etc/rancher/rke2/rke2.yaml "
+                      "delete node NODE --ignore-not-found")),
                   Here("cat /var/lib/rancher/rke2/server/token"),
                   There(Sentence("in /etc/rancher/rke2/config.yaml, set `token` to the token "
                                  "printed above and `server` to https://HERE:9345 (and take "

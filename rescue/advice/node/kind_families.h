@@ -49,6 +49,12 @@ inline Step Here(const char* command) { return Here(Command(command)); }
 inline Step There(Step step) { return Placed(StepPlace::There(), std::move(step)); }
 inline Step There(const char* command) { return There(Command(command)); }
 
+// Marks a step that deletes the Node NAME or NODE. It is not printed if that name is unknown.
+inline Step DeletesNode(Step step) {
+  step.action = Action::kRemoveMember;
+  return step;
+}
+
 // Follows each step that is meant to remove a node's data. If the recipe is wrong for that node, its
 // next start would bring up the old cluster again.
 inline Step ConfirmReset() { return There(ConfirmStep(Expectation::kNoData)); }

@@ -37,7 +37,7 @@ std::vector<NodeKind> MakeKinds() {
                       "crictl stop $(crictl ps -q --name '^kube-'); systemctl restart kubelet")},
              .others = {Heading("only after kubectl works again"),
                         At("in the cloud", Sentence("delete the VM and the state disk of NAME")),
-                        Command("kubectl delete node NAME"),
+                        DeletesNode(Command("kubectl delete node NAME")),
                         At("in the cloud",
                            Sentence("add one control-plane VM; it joins automatically"))},
              .manager =
@@ -101,8 +101,8 @@ std::vector<NodeKind> MakeKinds() {
         .others = {There(Sentence("boot the machine; it joins automatically")),
                    Here(InLine("if the machine is lost",
                                "oc delete machine -n openshift-machine-api MACHINE")),
-                   Here(Sentence(
-                       "without the Machine API: oc delete node NAME, then reinstall the node"))},
+                   DeletesNode(Here(Sentence(
+                       "without the Machine API: oc delete node NAME, then reinstall the node")))},
         .manager = {.name = "OpenShift's etcd operator",
                     .replace = {Command("oc delete machine -n openshift-machine-api MACHINE"),
                                 Sentence("without the Machine API: follow \"Replacing an unhealthy "
@@ -184,12 +184,12 @@ std::vector<NodeKind> MakeKinds() {
                            .start = "systemctl start etcd-member"}}),
       With(PodFamily(),
            With(ClusterApiFamily(), {{.name = "cluster-api", .signs = {"/run/cluster-api"}}})),
-      With(PodFamily(),
-           {{.name = "minikube",
-             .data_directory = "/var/lib/minikube/etcd",
-             .signs = {"/var/lib/minikube/certs"}},
-            {.others = {At("on the minikube host", Command("minikube node delete NAME")),
-                        InLine("then", "minikube node add --control-plane")}}}),
+      With(PodFamily(), {{.name = "minikube",
+                          .data_directory = "/var/lib/minikube/etcd",
+                          .signs = {"/var/lib/minikube/certs"}},
+                         {.others = {DeletesNode(At("on the minikube host",
+                                                    Command("minikube node delete NAME"))),
+                                     InLine("then", "minikube node add --control-plane")}}}),
       With(
           PodFamily(),
           {{.name = "kubeadm",
@@ -204,8 +204,9 @@ std::vector<NodeKind> MakeKinds() {
             // For a minute after the loss its Node is still Ready, and whoever joins under that name is
             // refused.
             .others = {There("kubeadm reset -f"), ConfirmReset(),
-                       Here("kubectl --kubeconfig=/etc/kubernetes/admin.conf delete node NAME "
-                            "--ignore-not-found"),
+                       DeletesNode(
+                           Here("kubectl --kubeconfig=/etc/kubernetes/admin.conf delete node NAME "
+                                "--ignore-not-found")),
                        Here("k=$(kubeadm init phase upload-certs --upload-certs | tail -1)"),
                        Here("kubeadm token create --print-join-command --certificate-key $k"),
                        There(Sentence("run the join command that the previous step prints"))}}}),
@@ -268,7 +269,8 @@ std::vector<NodeKind> MakeKinds() {
             .others =
                 {There(
                      "rc-service k3s stop; mv /var/lib/rancher/k3s/server/db /root/db-$(date +%s)"),
-                 ConfirmReset(), Here("k3s kubectl delete node NODE --ignore-not-found"),
+                 ConfirmReset(),
+                 DeletesNode(Here("k3s kubectl delete node NODE --ignore-not-found")),
                  Here("cat /var/lib/rancher/k3s/server/token"),
                  There(Sentence("in /etc/rancher/k3s/config.yaml, set `token` to the token "
                                 "printed above and `server` to https://HERE:6443 (and take "
@@ -320,7 +322,7 @@ std::vector<NodeKind> MakeKinds() {
         .others = {Here("snap stop k8s"),
                    Here("/snap/k8s/current/bin/k8sd cluster-recover "
                         "--state-dir=/var/snap/k8s/common/var/lib/k8sd/state"),
-                   Here("snap start k8s"), Here("k8s remove-node --force NAME"),
+                   Here("snap start k8s"), DeletesNode(Here("k8s remove-node --force NAME")),
                    Here("snap list k8s"),
                    There(Sentence("snap remove --purge k8s; snap install k8s --classic "
                                   "--channel=TRACKING, with the channel that snap list shows")),

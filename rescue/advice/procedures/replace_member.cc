@@ -12,7 +12,7 @@ Steps ReplaceMemberStep(const node::NodeKind& kind, const raftlog::Member& membe
   if (Rejoins(kind)) return {{.command = std::move(rejoin), .action = Action::kRejoin}};
   Steps procedure = kind.procedures.manager.replace;
   if (kind.procedures.manager.continues_with_others) Append(procedure, kind.procedures.others);
-  const std::string name = member.name.empty() ? "" : NewNameOf(member);
+  const std::string name = NewNameOf(member);
   const std::string node = NodeOf(name);
   const std::string address = HostOf(member);
   const std::string id = member.id == 0 ? "MEMBER-ID" : raftlog::FormatMemberId(member.id);

@@ -2,6 +2,8 @@
 
 #include <catch2/catch_test_macros.hpp>
 
+#include "rescue/advice/procedures/steps.h"
+
 namespace rescue::procedures {
 namespace {
 
@@ -45,6 +47,22 @@ TEST_CASE("TheDistributionsWayNamesTheMemberAndTheMachine") {
   CHECK(TextOf(ReplaceMemberStep(node::KindOf("gardener"), {0, "$(x)", {}, {}},
                                  RescueCommand("rejoin")))
             .ends_with("delete pod '$(x)'"));
+}
+
+TEST_CASE("AMemberThatNeverStartedGetsNoInventedName") {
+  const raftlog::Member unnamed = {9, "", {"https://10.0.0.9:2380"}, {}};
+  for (const node::NodeKind& kind : node::NodeKinds()) {
+    const std::string alone = TextOf(BringBack(MemberOnHost(1), {unnamed}, kind));
+    const std::string second = TextOf(BringBack(MemberOnHost(1), {MemberOnHost(2), unnamed}, kind));
+    INFO(kind.name << ":\n" << alone << "\n" << second);
+    CHECK_FALSE((alone + second + HoldBack(kind, {unnamed})).contains("10.0.0.9-2380"));
+    for (const char* words : {"delete node", "node delete", "remove-node", "NODE"}) {
+      CHECK_FALSE(alone.contains(words));
+    }
+    CHECK(alone.contains("NAME") == alone.contains("replace NAME with"));
+  }
+  CHECK(TextOf(BringBack(MemberOnHost(1), {unnamed}, node::KindOf("constellation")))
+            .contains("delete the VM and the state disk of the node at 10.0.0.9\n"));
 }
 
 TEST_CASE("ARejoinCommandHasWhatTheOtherMachineMayNotKnow") {

@@ -49,6 +49,31 @@ Step StartCommand(std::string sentence, const node::NodeKind& kind, std::string_
   return step;
 }
 
+// A member that was added and never started has no name, so these steps use its address instead.
+// Where a command needs the name, the placeholder stays, and is explained.
+Steps ForUnnamedMember(Steps steps) {
+  for (Step& step : steps) {
+    if (step.action != Action::kRemoveMember) continue;
+    step = {.sentence = "if the cluster lists a node with the address ADDRESS, delete that node",
+            .place = step.place};
+  }
+  const auto needs_name = [](const Step& step) {
+    return HasPlaceholder({{.command = step.command}}, "NAME");
+  };
+  if (const auto first = std::ranges::find_if(steps, needs_name); first != steps.end()) {
+    steps.insert(first, {.sentence = "replace NAME with the name of the member at ADDRESS"});
+    return steps;
+  }
+  for (Step& step : steps) {
+    std::string sentence = step.sentence.text();
+    for (const std::string_view word : {"NAME", "NODE"}) {
+      if (!HasPlaceholder({{.sentence = sentence}}, word)) continue;
+      step.sentence = sentence.replace(sentence.find(word), word.size(), "the node at ADDRESS");
+    }
+  }
+  return steps;
+}
+
 std::string_view UnlessStarted(Fact starts_at_boot) {
   return starts_at_boot.is_no() ? "" : " if it is not running";
 }
@@ -65,14 +90,8 @@ std::string NodeOf(const std::string& member) {
 }
 
 std::string NewNameOf(const Member& member) {
-  std::string name = member.name.empty() ? NameOf(member) : Printable(member.name, 100);
-  if (member.name.empty()) {
-    if (const std::size_t scheme = name.find("//"); scheme != std::string::npos) {
-      name.erase(0, scheme + 2);
-    }
-    std::ranges::replace_if(
-        name, [](unsigned char c) { return std::isalnum(c) == 0 && c != '.'; }, '-');
-  }
+  if (member.name.empty()) return {};
+  std::string name = Printable(member.name, 100);
   name.erase(0, name.find_first_not_of('-'));
   return name.empty() ? Hex16(member.id) : name;
 }
@@ -100,14 +119,17 @@ std::string EtcdctlOn(const node::NodeKind& kind, const Member& member) {
 Steps BringBack(const Member& survivor, std::vector<Member> others, const node::NodeKind& kind) {
   // Returns what a member is called in these steps.
   const auto called = [&](const Member& member) -> std::string {
-    if (HasPlaceholder(kind.procedures.others, "NAME")) return NewNameOf(member);
-    if (HasPlaceholder(kind.procedures.others, "NODE")) return NodeOf(NewNameOf(member));
-    return HasPlaceholder(kind.procedures.others, "ADDRESS") ? HostOf(member) : "";
+    const bool takes_name = HasPlaceholder(kind.procedures.others, "NAME");
+    if (!takes_name && !HasPlaceholder(kind.procedures.others, "NODE")) {
+      return HasPlaceholder(kind.procedures.others, "ADDRESS") ? ShellWord(HostOf(member)) : "";
+    }
+    if (member.name.empty()) return "the node at " + ShellWord(HostOf(member));
+    return ShellWord(takes_name ? NewNameOf(member) : NodeOf(NewNameOf(member)));
   };
   // A StatefulSet starts its pods in the order of their ordinals.
   if (kind.supervisor == node::Supervisor::kStatefulSet) {
     std::ranges::sort(others, {}, [](const Member& member) {
-      return std::pair(member.name.size(), member.name);
+      return std::tuple(member.name.empty(), member.name.size(), member.name);
     });
   }
   const std::string host = HostOf(survivor);
@@ -123,7 +145,7 @@ Steps BringBack(const Member& survivor, std::vector<Member> others, const node::
     if (member.peer_urls.empty()) continue;
     members.push_back(NameOf(member));
     if (called(member).empty()) continue;
-    if (name.empty()) {
+    if (urls.empty()) {
       name = NewNameOf(member);
       node_name = NodeOf(name);
       urls = UrlsOf(member);
@@ -131,20 +153,25 @@ Steps BringBack(const Member& survivor, std::vector<Member> others, const node::
       words.insert(words.end(),
                    {{"NAME", name}, {"NODE", node_name}, {"URL", urls}, {"ADDRESS", address}});
     } else {
-      std::string same = "then do the same with " + ShellWord(called(member));
+      std::string same = "then do the same with " + called(member);
       if (HasPlaceholder(kind.procedures.others, "URL")) {
         same += " and " + ShellWord(UrlsOf(member));
       }
       rest.push_back({.sentence = std::move(same)});
     }
   }
-  Steps steps = FillIn(kind.procedures.others, words);
+  const bool is_unnamed = !urls.empty() && name.empty();
+  Steps steps =
+      FillIn(is_unnamed ? ForUnnamedMember(kind.procedures.others) : kind.procedures.others, words);
   Append(steps, std::move(rest));
   return WithAction(Action::kReplaceMember, std::move(steps), members);
 }
 
 std::string HoldBack(const node::NodeKind& kind, const std::vector<Member>& removed) {
-  const std::string name = removed.empty() ? "" : NewNameOf(removed.front());
+  std::string name;
+  if (!removed.empty()) {
+    name = removed.front().name.empty() ? HostOf(removed.front()) : NewNameOf(removed.front());
+  }
   const StandIn word[] = {{"NAME", name}};
   return FillIn(kind.procedures.hold_back, word);
 }
@@ -162,18 +189,18 @@ Steps StartStep(const node::NodeKind& kind, bool starts_itself, std::string_view
   return {StartCommand("start etcd", kind, member_name)};
 }
 
-Steps StartNodeStep(const node::NodeKind& kind, Fact starts_at_boot, std::string_view member_name) {
+Steps StartNodeStep(const node::NodeKind& kind, Fact starts_at_boot, std::string_view member_name,
+                    std::string_view disk) {
+  const std::string start = fmt::format("start the node with {}", disk);
   if (!kind.procedures.unlock.empty()) {
-    return WithAction(Action::kStart,
-                      Prefixed("start the node with this disk: ", kind.procedures.unlock));
+    return WithAction(Action::kStart, Prefixed(start + ": ", kind.procedures.unlock));
   }
   if (starts_at_boot.is_yes()) {
-    return {{.sentence = "start the node with this disk or copy: etcd starts automatically",
-             .action = Action::kStart}};
+    return {{.sentence = start + " or copy: etcd starts automatically", .action = Action::kStart}};
   }
-  return {StartCommand(fmt::format("start the node with this disk, then start etcd on it{}",
-                                   UnlessStarted(starts_at_boot)),
-                       kind, member_name)};
+  return {
+      StartCommand(fmt::format("{}, then start etcd on it{}", start, UnlessStarted(starts_at_boot)),
+                   kind, member_name)};
 }
 
 Steps AfterNodesStart(const node::NodeKind& kind, Fact starts_at_boot,

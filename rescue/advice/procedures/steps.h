@@ -9,7 +9,7 @@
 namespace rescue::procedures {
 
 // How a member is called, and what it may be called when it is added again: nothing that a program
-// takes for an option.
+// takes for an option. The latter is empty for a member that has never started.
 using causes::NameOf;
 using causes::NamesOf;
 std::string NewNameOf(const raftlog::Member& member);
@@ -43,8 +43,9 @@ std::string HoldBack(const node::NodeKind& kind, const std::vector<raftlog::Memb
 
 // `starts_itself`: kubelet keeps trying to start etcd, so the step is to wait.
 Steps StartStep(const node::NodeKind& kind, bool starts_itself, std::string_view member_name);
-// For a disk that goes back to its node.
-Steps StartNodeStep(const node::NodeKind& kind, Fact starts_at_boot, std::string_view member_name);
+// For a disk that goes back to its node. `disk` is what the step calls it.
+Steps StartNodeStep(const node::NodeKind& kind, Fact starts_at_boot, std::string_view member_name,
+                    std::string_view disk = "this disk");
 // What follows the start of several nodes with their own disks; empty if etcd starts by itself.
 Steps AfterNodesStart(const node::NodeKind& kind, Fact starts_at_boot,
                       std::string_view member_name);

@@ -76,15 +76,16 @@ TEST_CASE("WhatNobodyStartsAgainIsStartedWithItsCommand") {
   outcome.disk.emplace();
   outcome.supervision.starts_at_boot = Fact::Yes();
   CHECK(StepsText(outcome).starts_with(
-      "start the node with this disk or copy: etcd starts automatically"));
+      "start the node with the rescued disk or copy: etcd starts automatically"));
   outcome.kind = &node::KindOf("container");
   outcome.supervision.starts_at_boot = Fact::Unknown();
-  CHECK(StepsText(outcome).starts_with(
-      "start the node with this disk, then start etcd on it if it is not running: docker start "));
+  CHECK(
+      StepsText(outcome).starts_with("start the node with the rescued disk, then start etcd on it "
+                                     "if it is not running: docker start "));
   outcome.supervision.starts_at_boot = Fact::No();
 
   CHECK(StepsText(outcome).starts_with(
-      "start the node with this disk, then start etcd on it: docker start "));
+      "start the node with the rescued disk, then start etcd on it: docker start "));
 }
 
 TEST_CASE("AMemberThatWasNeverStartedIsNamedByItsUrl") {

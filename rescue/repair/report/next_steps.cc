@@ -191,8 +191,9 @@ std::vector<Steps> NextSteps(const Outcome& outcome) {
   std::vector<Member> before = outcome.missing_before;
   std::erase_if(before,
                 [&](const Member& member) { return procedures::IsSame(member, plan.survivor); });
-  const std::vector<Member> lost =
-      raftlog::SortedByName(procedures::ToBringBack(plan.removed, before));
+  std::vector<Member> lost = raftlog::SortedByName(procedures::ToBringBack(plan.removed, before));
+  // The commands are spelled out for the first member, and most of them need its name.
+  std::ranges::stable_partition(lost, [](const Member& member) { return !member.name.empty(); });
   const node::NodeKind& kind = *outcome.kind;
   std::vector<Steps> steps;
   const auto add = [&](Steps item) {
@@ -230,7 +231,7 @@ std::vector<Steps> NextSteps(const Outcome& outcome) {
   if (outcome.leads != true) {
     const bool is_first_start = outcome.new_machine && plan.former_cluster_id == 0;
     add(is_elsewhere     ? procedures::StartNodeStep(kind, outcome.supervision.starts_at_boot,
-                                                     plan.survivor.name)
+                                                     plan.survivor.name, "the rescued disk")
         : is_first_start ? FirstStart(outcome)
                          : procedures::StartStep(kind, outcome.starts_itself, plan.survivor.name));
   }
