@@ -130,8 +130,8 @@ Status CarryLog(const FileView& both, const etcd::Findings& findings, bool is_wa
   const std::string reason =
       findings.backend_error ? findings.backend_error->message : etcd::WhyNotCarried(findings);
   if (!reason.empty()) {
-    restore.plan.warnings.push_back("this member's WAL cannot be replayed on top of the backup: " +
-                                    reason);
+    restore.plan.warnings.push_back(
+        "this member's WAL cannot be replayed on top of the restored database: " + reason);
     return {};
   }
   // Clients have seen the revisions that only the corrupt database has.
@@ -151,8 +151,8 @@ Status CarryLog(const FileView& both, const etcd::Findings& findings, bool is_wa
   restore.carries_log = true;
   restore.plan.warnings.insert(
       restore.plan.warnings.begin(),
-      fmt::format("this member's database is corrupt or missing, so the backup replaces it; the {} "
-                  "of this member's WAL {} replayed on top of the backup",
+      fmt::format("this member's database is corrupt or missing, so it is replaced; the {} "
+                  "of this member's WAL {} replayed on top of the restored database",
                   Plural(restore.plan.carried_entries, "# later entry", "# later entries"),
                   Plural(restore.plan.carried_entries, "is", "are")));
   restore.options.bump_revision = restore.plan.revision_after - restore.plan.revision_before;
@@ -202,7 +202,7 @@ void ExplainBackup(const Source& source, const etcd::PlanOptions& options, etcd:
   if (options.bump() > 0) {
     plan.kept.push_back(fmt::format(
         "every key with its revisions; the revision is bumped by {}{}", options.bump(),
-        plan.lists_again ? ", and older revisions are marked compacted so that watchers relist"
+        plan.lists_again ? ", and older revisions are marked compacted so that clients resync"
                          : ""));
   }
   plan.warnings.emplace_back(

@@ -292,7 +292,7 @@ Status AddRaise(const FileView& data, const Findings& findings, const PlanOption
       "every key and its revision numbers are kept; new writes start after revision {} instead of "
       "{}{}",
       plan.revision_after, latest,
-      compacts ? ", and older revisions are marked compacted so that watchers relist" : ""));
+      compacts ? ", and older revisions are marked compacted so that clients resync" : ""));
   return {};
 }
 

@@ -45,9 +45,8 @@ void AddChanges(const Outcome& outcome, Lines& lines) {
                                  outcome.running.empty() ? ", which undo can roll back" : "");
   if (plan.lists_again && plan.revision_after > plan.revision_before) {
     const bool replays_writes = plan.tail_entries > 0 || plan.strategy == etcd::Strategy::kRebuild;
-    text +=
-        fmt::format("; bumps the revision to {}{} and compacts history, so that watchers relist",
-                    plan.revision_after, replays_writes ? " or more" : "");
+    text += fmt::format("; bumps the revision to {}{} and compacts history, so that clients resync",
+                        plan.revision_after, replays_writes ? " or more" : "");
   } else if (plan.compaction) {
     text += "; compacts history, so earlier revisions can no longer be read";
   }

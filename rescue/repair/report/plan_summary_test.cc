@@ -33,7 +33,7 @@ TEST_CASE("APlanShowsWhatIsKeptAtRiskAndChanged") {
         "          last change 2025-12-17 19:33 UTC (file time; copying can reset it)\n"
         "at risk   writes that reached only cp-1 and cp-2\n"
         "changes   removes cp-1 and cp-2; writes 0 B, which undo can roll back; bumps the\n"
-        "          revision to 1081 and compacts history, so that watchers relist\n");
+        "          revision to 1081 and compacts history, so that clients resync\n");
 }
 
 TEST_CASE("APlanWithALossDoesNotClaimToKeepEveryWrite") {
