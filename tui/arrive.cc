@@ -92,7 +92,30 @@ const Error* FindUnlockError(const Model& model, const std::vector<Examined>& al
   return has_unlocked_one ? nullptr : &error;
 }
 
-void LearnNames(Model& model) { model.names = ShortNames(KnownNames(model)); }
+// The disks come first, so that no backup changes what their members are called.
+std::vector<std::set<std::string>> NamesByCluster(const Model& model) {
+  std::vector<std::set<std::string>> clusters;
+  const auto add = [&](std::initializer_list<session::MemberList> lists) {
+    std::set<std::string>& names = clusters.emplace_back();
+    for (const session::MemberList& members : lists) {
+      for (const raftlog::Member& member : members) names.insert(member.name);
+    }
+  };
+  for (const Examined& one : model.examined) {
+    add({{one.member}, one.others, one.known_to_node, one.look.missing_before});
+  }
+  for (const Examined& one : model.examined) {
+    for (const FoundBackup& backup : one.backups) add({backup.members});
+  }
+  for (const FoundBackup& backup : model.backups) add({backup.members});
+  if (model.proposal) {
+    const etcd::Plan& plan = *model.proposal->outcome.plan;
+    add({{plan.survivor}, plan.removed});
+  }
+  return clusters;
+}
+
+void LearnNames(Model& model) { model.names = ShortNames(NamesByCluster(model)); }
 
 // The operator should first see that the disks are better than a backup.
 Effects GoOnToRestore(Model& model) {
@@ -198,21 +221,7 @@ Effects ArriveAfterSealing(Model& model, const Status& status) {
 
 std::set<std::string> KnownNames(const Model& model) {
   std::set<std::string> names;
-  const auto add = [&](const std::vector<raftlog::Member>& members) {
-    for (const raftlog::Member& member : members) names.insert(member.name);
-  };
-  for (const Examined& examined : model.examined) {
-    add({examined.member});
-    add(examined.others);
-    add(examined.known_to_node);
-    add(examined.look.missing_before);
-    for (const FoundBackup& backup : examined.backups) add(backup.members);
-  }
-  for (const FoundBackup& backup : model.backups) add(backup.members);
-  if (model.proposal) {
-    add({model.proposal->outcome.plan->survivor});
-    add(model.proposal->outcome.plan->removed);
-  }
+  for (std::set<std::string>& cluster : NamesByCluster(model)) names.merge(cluster);
   return names;
 }
 

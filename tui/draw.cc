@@ -8,16 +8,18 @@ namespace {
 constexpr int kWidestBox = 96;  // longer lines are hard to read
 constexpr int kFieldColumn = 24;
 
+enum class RowKind { kText, kAboveCommand, kCommand, kBelowCommand };
+
 // A row of wrapped text, in up to two styles.
 struct Row {
   std::u32string label = {};
   Style label_style = Style::kLabel;
   std::u32string text = {};
   Style style = Style::kPlain;
-  int indent = 0;        // of the text
-  int item = -1;         // the choice or field that it belongs to
-  int cursor = -1;       // column in the text, when the cursor stands here
-  bool is_bare = false;  // it has the whole row of the screen, without the box's borders
+  int indent = 0;   // of the text
+  int item = -1;    // the choice or field that it belongs to
+  int cursor = -1;  // column in the text, when the cursor stands here
+  RowKind kind = RowKind::kText;
 };
 
 std::u32string Repeated(char32_t glyph, int count) {
@@ -26,21 +28,7 @@ std::u32string Repeated(char32_t glyph, int count) {
 
 int WidthOf(std::u32string_view text) { return static_cast<int>(text.size()); }
 
-// A command that needs several rows is folded so that it can be copied into a shell.
-void AddCommand(const Line& line, int width, std::vector<Row>& rows) {
-  const std::u32string text = ToCells(line.text);
-  if (WidthOf(text) <= width - line.column) {
-    rows.push_back({ToCells(line.label), Style::kLabel, text, line.style, line.column});
-    return;
-  }
-  if (!line.label.empty()) rows.push_back({.label = ToCells(line.label)});
-  for (auto& part : FoldCommand(text, static_cast<std::size_t>(width))) {
-    rows.push_back({.text = std::move(part), .style = line.style, .is_bare = true});
-  }
-}
-
 void AddLine(const Line& line, int width, int indent, std::vector<Row>& rows) {
-  if (line.style == Style::kCommand) return AddCommand(line, width, rows);
   const int text_indent = indent + line.column;
   std::u32string label = ToCells(line.label);
   const Style label_style = line.style == Style::kPlain ? Style::kLabel : line.style;
@@ -50,11 +38,32 @@ void AddLine(const Line& line, int width, int indent, std::vector<Row>& rows) {
   }
 }
 
-std::vector<Row> Lay(const std::vector<Line>& lines, int width) {
-  std::vector<Row> rows;
-  for (const Line& line : lines) AddLine(line, width, 0, rows);
-  while (!rows.empty() && rows.back().text.empty() && rows.back().label.empty()) rows.pop_back();
-  return rows;
+// A selection of several rows would include the box's borders. So the box is closed above a long
+// command that can be copied, and opened again below it.
+void AddCommand(const Line& line, int width, std::optional<int> copy_width,
+                std::vector<Row>& rows) {
+  const std::u32string text = ToCells(line.text);
+  if (WidthOf(text) <= width - line.column) {
+    rows.push_back({ToCells(line.label), Style::kLabel, text, line.style, line.column});
+    return;
+  }
+  if (!line.label.empty()) rows.push_back({.label = ToCells(line.label)});
+  if (WidthOf(text) <= width || !copy_width) {
+    const int indent = WidthOf(text) <= width ? width - WidthOf(text) : line.column;
+    for (auto& part : FoldCommand(text, static_cast<std::size_t>(width - indent))) {
+      rows.push_back({.text = std::move(part), .style = line.style, .indent = indent});
+    }
+    return;
+  }
+  if (!rows.empty() && rows.back().kind == RowKind::kBelowCommand) {
+    rows.pop_back();
+  } else {
+    rows.push_back({.text = U"─ Copy this ", .kind = RowKind::kAboveCommand});
+  }
+  for (auto& part : FoldCommand(text, static_cast<std::size_t>(*copy_width), true)) {
+    rows.push_back({.text = std::move(part), .style = line.style, .kind = RowKind::kCommand});
+  }
+  rows.push_back({.text = U"─", .kind = RowKind::kBelowCommand});
 }
 
 void AddChoice(const Choice& choice, bool focused, int width, std::vector<Row>& rows) {
@@ -135,7 +144,8 @@ std::vector<Row> LayGauge(const Gauge& gauge, int width) {
         std::min(1.0, static_cast<double>(gauge.done) / static_cast<double>(gauge.total));
     const auto full = static_cast<std::size_t>(part * static_cast<double>(bar));
     rows.push_back({.text = std::u32string(full, U'█') + std::u32string(bar - full, U'░') +
-                            ToCells(fmt::format(" {:>3.0f} %", part * 100))});
+                            ToCells(fmt::format(" {:>3.0f} %", part * 100)),
+                    .style = Style::kLabel});
   }
   AddLine(Text(gauge.text), width, 0, rows);
   return rows;
@@ -149,39 +159,66 @@ std::string KeyName(Action action) {
 
 int Count(const std::vector<Row>& rows) { return static_cast<int>(rows.size()); }
 
+int UsualBoxWidth(Size size) {
+  return size.columns > 84 ? std::min(size.columns - 8, kWidestBox) : size.columns - 4;
+}
+
 class Painter {
  public:
-  Painter(const View& view, Size size)
+  Painter(const View& view, Size size, int box_width)
       : view_(view),
         size_(size),
-        box_width_(size.columns > 84 ? std::min(size.columns - 8, kWidestBox) : size.columns),
+        box_width_(box_width),
         left_((size.columns - box_width_) / 2),
         padding_(box_width_ > 84 ? 3 : 1),
         width_(box_width_ - 2 - 2 * padding_),
-        frame_{Cells(size)} {}
+        room_(size.rows - (has_shadow() ? 5 : 4)),
+        body_(Lay(view.body)),
+        below_(LayBelow(/*is_airy=*/true)),
+        gap_(!below_.empty() && !body_.empty() ? 1 : 0),
+        frame_{Cells(size)} {
+    // Empty rows are given up before any text is hidden.
+    if (Count(body_) + gap_ + Count(below_) > room_) below_ = LayBelow(/*is_airy=*/false);
+    if (Count(body_) + Count(below_) == room_) gap_ = 0;
+  }
+
+  bool shows_all() const { return Count(body_) + Count(below_) <= room_; }
+  bool has_open_rows() const {
+    return compat::Contains(body_, RowKind::kCommand, &Row::kind) ||
+           compat::Contains(below_, RowKind::kCommand, &Row::kind);
+  }
 
   Frame Paint(std::string_view product) {
     PaintBackdrop(product);
-    const std::vector<Row> body = Lay(view_.body, width_);
-    const int room = size_.rows - 4;
-    std::vector<Row> below = LayBelow(/*is_airy=*/true);
-    int gap = !below.empty() && !body.empty() ? 1 : 0;
-    // Empty rows are given up before any text is hidden.
-    if (Count(body) + gap + Count(below) > room) below = LayBelow(/*is_airy=*/false);
-    if (Count(body) + Count(below) == room) gap = 0;
     // Fields and choices come first, but some of the text always stays in sight.
-    const int text = std::min(Count(body), std::max(room - gap - Count(below), room / 3));
-    const int items = std::min(Count(below), room - gap - text);
-    const int margin = text + gap + items + 2 <= room ? 1 : 0;
-    const int height = text + gap + items + 2 * margin + 2;
+    const int text = std::min(Count(body_), std::max(room_ - gap_ - Count(below_), room_ / 3));
+    const int items = std::min(Count(below_), room_ - gap_ - text);
+    const int margin = text + gap_ + items + 2 <= room_ ? 1 : 0;
+    const int height = text + gap_ + items + 2 * margin + 2;
     const int top = (size_.rows - height) / 2;
     PaintBox(top, height);
-    PaintBody(body, top + 1 + margin, text, top + height - 1);
-    PaintBelow(below, top + 1 + margin + text + gap, items);
+    PaintBody(body_, top + 1 + margin, text, top + height - 1);
+    PaintBelow(below_, top + 1 + margin + text + gap_, items);
     return std::move(frame_);
   }
 
  private:
+  bool has_shadow() const { return box_width_ < size_.columns; }
+
+  std::vector<Row> Lay(const std::vector<Line>& lines) const {
+    const auto copy_width = view_.can_be_copied ? std::optional(size_.columns) : std::nullopt;
+    std::vector<Row> rows;
+    for (const Line& line : lines) {
+      if (line.style == Style::kCommand) {
+        AddCommand(line, width_, copy_width, rows);
+      } else {
+        AddLine(line, width_, 0, rows);
+      }
+    }
+    while (!rows.empty() && rows.back().text.empty() && rows.back().label.empty()) rows.pop_back();
+    return rows;
+  }
+
   std::vector<Row> LayBelow(bool is_airy) const {
     std::vector<Row> rows;
     const auto append = [&](std::vector<Row> more) {
@@ -189,8 +226,8 @@ class Painter {
       std::ranges::move(more, std::back_inserter(rows));
     };
     if (view_.gauge) append(LayGauge(*view_.gauge, width_));
-    append(Lay(view_.notice, width_));
-    append(Lay({Text(view_.question, Style::kStrong)}, width_));
+    append(Lay(view_.notice));
+    append(Lay({Text(view_.question, Style::kStrong)}));
     append(LayItems(view_, width_));
     return rows;
   }
@@ -204,23 +241,31 @@ class Painter {
       const bool is_bar = row == 0 || row == size_.rows - 1;
       Put(row, 0, Repeated(U' ', size_.columns), is_bar ? Style::kBar : Style::kBackdrop);
     }
-    Put(0, left_ + 1, ToCells(product), Style::kBar);
+    // The bars stay in place when the box changes its width.
+    const int width = size_.columns > 84 ? UsualBoxWidth(size_) : size_.columns;
+    const int left = (size_.columns - width) / 2;
+    Put(0, left + 1, ToCells(product), Style::kBar);
     if (view_.step > 0) {
       const std::u32string step = ToCells(fmt::format("step {} of {}", view_.step, view_.steps));
-      Put(0, left_ + box_width_ - 1 - WidthOf(step), step, Style::kBar);
+      Put(0, left + width - 1 - WidthOf(step), step, Style::kBar);
     }
     // What does not fit is in the menu.
     std::u32string keys;
     for (const Command& command : view_.commands) {
       if (command.label.empty()) continue;
       const std::u32string key = ToCells(KeyName(command.action) + " " + command.label);
-      if (WidthOf(keys + key) > box_width_ - 2) continue;
+      if (WidthOf(keys + key) > width - 2) continue;
       keys += key + U"  ";
+      const bool has_boxes = !view_.choices.empty() && view_.choices.front().marked.has_value();
+      if (has_boxes && command.action == Action::kContinue) keys += U"Space Mark  ";
     }
-    Put(size_.rows - 1, left_ + 1, keys, Style::kBar);
+    Put(size_.rows - 1, left + 1, keys, Style::kBar);
   }
 
   void PaintBox(int top, int height) {
+    for (int row = top + 1; has_shadow() && row <= top + height; ++row) {
+      Put(row, left_ + 1, Repeated(U' ', box_width_), Style::kShadow);
+    }
     const std::u32string rule = Repeated(U'─', box_width_ - 2);
     Put(top, left_, U"┌" + rule + U"┐", Style::kRule);
     for (int row = top + 1; row < top + height - 1; ++row) {
@@ -231,16 +276,28 @@ class Painter {
     Put(top, left_ + (box_width_ - WidthOf(title)) / 2, title, Style::kStrong);
   }
 
-  void PaintRows(const std::vector<Row>& rows, int first, int count, int top) {
-    const int margin = left_ + 1 + padding_;
-    for (int i = 0; i < count; ++i) {
-      const Row& row = *(rows.begin() + first + i);
-      if (row.is_bare) Put(top + i, 0, Repeated(U' ', size_.columns), Style::kPlain);
-      const int column = row.is_bare ? 0 : margin + row.indent;
-      Put(top + i, margin, row.label, row.label_style);
-      Put(top + i, column, row.text, row.style);
-      if (row.cursor >= 0) frame_.cells.cursor = Position{top + i, column + row.cursor};
+  void PaintRow(const Row& row, int at) {
+    if (row.kind == RowKind::kCommand) {
+      Put(at, 0, Repeated(U' ', size_.columns), row.style);
+      return Put(at, 0, row.text, row.style);
     }
+    if (row.kind != RowKind::kText) {
+      const bool is_above = row.kind == RowKind::kAboveCommand;
+      const std::u32string rule = row.text + Repeated(U'─', box_width_ - 2 - WidthOf(row.text));
+      return Put(at, left_, is_above ? U"└" + rule + U"┘" : U"┌" + rule + U"┐", Style::kRule);
+    }
+    const int margin = left_ + 1 + padding_;
+    // These have a background of their own, which would be ragged if it ended with the text.
+    if (row.style == Style::kGood || row.style == Style::kBad) {
+      Put(at, margin, Repeated(U' ', width_), row.style);
+    }
+    Put(at, margin, row.label, row.label_style);
+    Put(at, margin + row.indent, row.text, row.style);
+    if (row.cursor >= 0) frame_.cells.cursor = Position{at, margin + row.indent + row.cursor};
+  }
+
+  void PaintRows(const std::vector<Row>& rows, int first, int count, int top) {
+    for (int i = 0; i < count; ++i) PaintRow(*(rows.begin() + first + i), top + i);
   }
 
   // `border` is the row that says how much of the body is out of sight.
@@ -284,13 +341,26 @@ class Painter {
   int left_;
   int padding_;
   int width_;  // of the text
+  int room_;   // rows inside the box
+  std::vector<Row> body_;
+  std::vector<Row> below_;  // gauge, notice, question, fields and choices
+  int gap_;                 // between the two
   Frame frame_;
 };
 
 }  // namespace
 
 Frame Draw(const View& view, Size size, std::string_view product) {
-  return Painter(view, size).Paint(product);
+  Painter usual(view, size, UsualBoxWidth(size));
+  if (usual.has_open_rows()) {
+    constexpr int kWidestForCommands = 124;
+    Painter wide(view, size, std::min(size.columns - 4, kWidestForCommands));
+    if (!wide.has_open_rows() && wide.shows_all()) return wide.Paint(product);
+  } else if (usual.shows_all() || size.columns > 84) {
+    return usual.Paint(product);
+  }
+  // The margins and the shadow are given up for the text.
+  return Painter(view, size, size.columns).Paint(product);
 }
 
 }  // namespace rescue::tui

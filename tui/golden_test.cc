@@ -4,6 +4,7 @@
 #include <catch2/catch_test_macros.hpp>
 #include <cstdlib>
 
+#include "tui/linux_console.h"
 #include "tui/steps_testing.h"
 #include "tui/text.h"
 #include "tui/view.h"
@@ -13,6 +14,7 @@ namespace {
 
 constexpr Size kLarge{43, 132};
 constexpr Size kUsual{24, 80};
+constexpr Size kGraphical{25, 80};  // VGA's text mode, and 1280x800 with the large font
 constexpr const char* kProduct = "etcd-rescue 0.1.0";
 
 std::string Joined(const Cells& cells, const std::function<char32_t(const Cell&)>& glyph) {
@@ -32,12 +34,11 @@ std::string Joined(const Cells& cells, const std::function<char32_t(const Cell&)
 // One letter a cell: how it looks, and not what it says.
 char32_t LetterOfLook(const Look& look) {
   if (look.back == Colour::kBlue) return U'.';
+  if (look.back == Colour::kBlack) return U'#';
+  if (look.back == Colour::kRed) return U'R';
+  if (look.back == Colour::kGreen) return U'G';
   if (look.front == Colour::kRed) return U'r';
-  if (look.front == Colour::kGreen) return U'g';
-  if (look.front == Colour::kYellow) return U'y';
-  if (look.front == Colour::kCyan) return U'c';
-  if (look.reverse) return U'R';
-  return look.bold ? U'B' : U' ';
+  return look.front == Colour::kBlue ? U'b' : U' ';
 }
 
 std::string Glyphs(const View& view, Size size) {
@@ -58,7 +59,7 @@ const View& SceneNamed(const std::string& name) {
 std::string GoldenText(const testing::Scene& scene) {
   std::string text = "== 80x24\n" + Glyphs(scene.view, kUsual);
   if (!IsMain(scene)) return text;
-  text += "== colours: . blue background, r red, g green, y yellow, c cyan, R reverse, B bold\n";
+  text += "== colours: on . blue, # black, R red, G green; on the panel: r red, b blue\n";
   text += Joined(Draw(scene.view, kUsual, kProduct).cells,
                  [](const Cell& cell) { return LetterOfLook(LookOf(cell.style, true)); });
   return text + "== 132x43\n" + Glyphs(scene.view, kLarge) + "== 60x20\n" +
@@ -68,20 +69,15 @@ std::string GoldenText(const testing::Scene& scene) {
 // ---- the picture in the README ----
 
 constexpr int kCellWidth = 9;
-constexpr int kCellHeight = 19;
+constexpr int kCellHeight = 18;
 
-// Returns the colours of the text and of its background.
-std::pair<std::string_view, std::string_view> SvgColours(const Look& look) {
-  if (look.reverse) return {"#111", "#ccc"};
-  if (look.back == Colour::kBlue) return {"#fff", "#1c3f94"};
-  constexpr std::pair<Colour, std::string_view> kFronts[] = {{Colour::kRed, "#f66"},
-                                                             {Colour::kGreen, "#6e6"},
-                                                             {Colour::kYellow, "#fd5"},
-                                                             {Colour::kCyan, "#5cd"}};
-  for (const auto& [colour, code] : kFronts) {
-    if (look.front == colour) return {code, "#111"};
-  }
-  return {look.bold ? "#fff" : "#ccc", "#111"};
+// Returns the colours of the text and of its background. The console shows bold text as bright.
+std::pair<std::string, std::string> SvgColours(const Look& look) {
+  const auto code = [](Colour colour) {
+    return fmt::format("#{}",
+                       kConsolePalette[static_cast<std::size_t>(std::to_underlying(colour))]);
+  };
+  return {look.bold ? "#ffffff" : code(look.front), code(look.back)};
 }
 
 // Every character has its own position, so that the reader's font does not matter.
@@ -103,9 +99,8 @@ std::string SvgRun(int row, int column, std::u32string_view run, const Look& loo
   }
   if (text.empty()) return svg + "\n";
   return svg +
-         fmt::format(R"(<text x="{}" y="{}" fill="{}"{}>{}</text>)", fmt::join(positions, " "),
-                     row * kCellHeight + 14, front, look.bold ? R"( font-weight="bold")" : "",
-                     text) +
+         fmt::format(R"(<text x="{}" y="{}" fill="{}">{}</text>)", fmt::join(positions, " "),
+                     row * kCellHeight + 14, front, text) +
          "\n";
 }
 
@@ -139,10 +134,10 @@ std::string WithScreens(std::string page) {
     const std::size_t name = at + kMark.size();
     const std::size_t name_end = page.find(kOpening, name);
     const std::string screen = Glyphs(SceneNamed(page.substr(name, name_end - name)), kUsual);
-    const std::size_t top = screen.find("┌");
+    const std::size_t top = screen.rfind('\n', screen.find("┌")) + 1;
     const std::size_t block = name_end + kOpening.size();
     page.replace(block, page.find("```", block) - block,
-                 screen.substr(top, screen.find('\n', screen.find("└")) + 1 - top));
+                 screen.substr(top, screen.find('\n', screen.rfind("└")) + 1 - top));
   }
   return page;
 }
@@ -170,7 +165,7 @@ TEST_CASE("EveryScreenLooksAsItDidWhenItWasLookedAt") {
   const std::string runbook = "rescue/manual/runbook-image.md";
   CheckKept(runbook, WithScreens(ReadText(runbook)));
   CheckKept("image/screens/wizard.svg",
-            ToSvg(Draw(SceneNamed("situation"), kUsual, kProduct).cells));
+            ToSvg(Draw(SceneNamed("situation"), kGraphical, kProduct).cells));
 }
 
 TEST_CASE("NoScreenHasToBeScrolledAt80x24") {
@@ -202,6 +197,39 @@ TEST_CASE("ALargeConsoleHasTheBoxInItsMiddle") {
   REQUIRE(corners.size() == 2);
   CHECK(corners[0].column == 159 - corners[1].column);
   CHECK(std::abs(corners[0].row - (49 - corners[1].row)) <= 1);
+}
+
+TEST_CASE("OnAConsoleWithoutAClipboardEveryRowStaysInsideTheFrame") {
+  for (const auto& scene : testing::AllScenes()) {
+    View view = scene.view;
+    view.can_be_copied = false;
+    for (const Size size : {kSmallest, kGraphical, kLarge}) {
+      const std::string drawn = Glyphs(view, size);
+      INFO(drawn);
+      CHECK(drawn.find("└") == drawn.rfind("└"));
+      CHECK_FALSE(drawn.contains("\nage -a"));
+    }
+  }
+}
+
+// Some terminals copy the coloured cells at the end of a row as spaces.
+TEST_CASE("TheAgeCommandCanBeCopiedAtEveryWidth") {
+  const View& view = SceneNamed("secret");
+  const std::string command = std::ranges::find(view.body, Style::kCommand, &Line::style)->text;
+  for (int columns = kSmallest.columns; columns <= 200; ++columns) {
+    const Cells cells = Draw(view, {24, columns}, kProduct).cells;
+    std::u32string copied;
+    for (int row = 0; row < 24; ++row) {
+      for (int column = 0; column < columns; ++column) {
+        const Cell& cell = cells.at(row, column);
+        const bool continues = cell.glyph == U'\\' && column == columns - 1;
+        const bool is_repeated_space = cell.glyph == U' ' && copied.ends_with(U' ');
+        if (cell.style == Style::kCommand && !continues && !is_repeated_space) copied += cell.glyph;
+      }
+    }
+    CAPTURE(columns);
+    CHECK(Trimmed(ToUtf8(copied)) == command);
+  }
 }
 
 TEST_CASE("EveryScreenFitsInEverySize") {

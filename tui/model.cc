@@ -30,7 +30,7 @@ Page ScreenPage(const Model& model) {
     Field& field = view.fields[i];
     field.hidden = !field.value.empty() && model.hidden_fields.contains({model.screen, i});
     // The reason would quote it.
-    if (field.hidden && !field.error.empty()) field.error = "the pasted text is not a valid value";
+    if (field.hidden && !field.error.empty()) field.error = "this is not a valid value";
   }
   return page;
 }
@@ -77,6 +77,7 @@ Page CurrentPage(const Model& model) {
   // The log and the details keep the full names.
   const bool keeps_names = model.overlay == Overlay::kLog || model.overlay == Overlay::kDetails;
   AdaptText(keeps_names ? ShortNames() : model.names, page.view);
+  page.view.can_be_copied = model.has_clipboard;
   return page;
 }
 
@@ -194,7 +195,6 @@ Effects Hear(Model& model, Report report) {
   Work& work = model.work;
   if (auto* began = std::get_if<StageBegan>(&report)) {
     work.stage = began->stage;
-    work.stage_began = model.now;
     work.done = work.total = 0;
     return {};
   }
@@ -207,6 +207,10 @@ Effects Hear(Model& model, Report report) {
     return {};
   }
   if (auto* progressed = std::get_if<Progressed>(&report)) {
+    if (work.total == 0 || progressed->done < work.done) {
+      work.measured_since = model.now;
+      work.done_before = progressed->done;
+    }
     work.done = progressed->done;
     work.total = progressed->total;
     return {};
@@ -230,7 +234,8 @@ Effects Tick(Model& model) {
     model.refused_until = 0;
     ++model.refused;
     model.notice = {
-        Text("The pasted text is not a valid answer here. The text was discarded and not shown.",
+        Text(fmt::format("The {} is not a valid answer here. It was discarded and not shown.",
+                         model.has_clipboard ? "pasted text" : "input"),
              Style::kWarn)};
   }
   const bool is_idle = !model.work.running && model.overlay == Overlay::kNone && !model.pasting;
@@ -333,7 +338,7 @@ Effects Start(Model& model, TaskKind kind, std::string what, Task task) {
   model.work.kind = kind;
   Log(model, what + ":");
   model.work.what = std::move(what);
-  model.work.began = model.work.stage_began = model.now;
+  model.work.began = model.now;
   model.notice.clear();
   return With(StartTask{std::move(task)});
 }

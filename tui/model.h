@@ -75,8 +75,10 @@ struct Work {
   std::optional<session::Stage> stage;
   std::uint64_t done = 0;
   std::uint64_t total = 0;
-  std::int64_t began = 0;        // milliseconds
-  std::int64_t stage_began = 0;  // the same
+  std::int64_t began = 0;  // milliseconds
+  // The rate is measured from the first progress of a pass over the data.
+  std::int64_t measured_since = 0;
+  std::uint64_t done_before = 0;
 
   // It changes the disk: no way back until it has ended.
   bool writes() const {
@@ -161,6 +163,7 @@ struct Model {
   // How much of the body the console in charge shows; set after each drawing.
   int page = 10;
   int body_rows = 0;
+  bool has_clipboard = true;  // that console can copy and paste
 
   // The disk that is to be rescued. There is one from the screen "What happened" on.
   const Examined& chosen() const { return examined[assessment.chosen]; }

@@ -175,7 +175,7 @@ TEST_CASE("GoingBackKeepsTheKey") {
   story.Choose("Start over");
   story.Work();
   story.Press("enter");
-  CHECK(Says(story.model, "again after a reboot"));
+  CHECK(Says(story.model, "again, reboot first"));
   CHECK_FALSE(Says(story.model, "Use the secret in"));
 }
 

@@ -16,24 +16,27 @@ void SayHelp(const Model& model, Page& page) {
   constexpr const char* kHelp[] = {
       "Every disk that is encrypted or has etcd data is marked. The marked disks are compared, so "
       "that the newest data is kept, and at most one of them is changed. A disk that you attach "
-      "now appears by itself.",
+      "now appears automatically.",
       "A Constellation disk unlocks with the master secret, as JSON or as a kms:// URI, or with "
       "its own key. Other disks take a passphrase, a key file, or a key of their machine. Each of "
       "these can be encrypted with age, for a key that exists only until power-off. That hides it "
       "from logs, proxies and onlookers, but not from a cloud that shows you another key. "
       "Unlocking "
       "takes a few seconds by design.",
-      "The table lists the members that the data names. \"Behind\" and \"ahead\" count WAL "
+      "The table lists the members that are recorded in the data. \"Behind\" and \"ahead\" count "
+      "WAL "
       "entries. "
-      "The wizard cannot see whether another machine runs, so it asks you: recovering one member "
-      "beside running ones creates a second cluster. No choice on this screen writes anything.",
+      "The wizard cannot see whether another machine is running, so it asks you: recovering one "
+      "member "
+      "while others are running creates a second cluster. No choice on this screen writes "
+      "anything.",
       "The plan has passed a rehearsal on a copy in memory. After you confirm, the wizard saves an "
       "undo journal, writes the changes and verifies them. If the data has changed meanwhile, "
-      "nothing is written. The word is \"accept\" if data is lost.",
-      "Follow the steps in their order. The report with these steps is also stored on the disk, "
+      "nothing is written. If data will be lost, you have to type \"accept\".",
+      "Follow the steps in order. The report with these steps is also stored on the disk, "
       "next to the undo journal, and the wizard shows them again whenever you open the disk.",
-      "Members that are running, or that can be started, have a better claim than a rescue: with a "
-      "quorum, etcd loses no acknowledged write.",
+      "Starting the other members is better than a rescue: with a quorum, etcd loses no "
+      "acknowledged write.",
       "Each strategy has been planned, and its loss is shown below it. All of them keep the "
       "entries "
       "of the WAL. Choosing one does not write anything.",
@@ -50,14 +53,14 @@ void SayHelp(const Model& model, Page& page) {
   page.Say(kHelp[static_cast<std::size_t>(model.screen)]);
   page.Say("");
   constexpr std::pair<const char*, const char*> kKeys[] = {
-      {"Enter", "continue with the item that is marked with >"},
-      {"Up, Down", "move between the items; so does Tab"},
-      {"Space", "set or clear a box"},
-      {"PgUp, PgDn", "scroll the text; so do Left and Right"},
+      {"Enter", "choose the highlighted item"},
+      {"Up, Down", "move between the items (also Tab)"},
+      {"Space", "mark or unmark a disk, or change an option"},
+      {"PgUp, PgDn", "scroll the text (also Left and Right)"},
       {"Esc", "go back; answers and unlocked disks are kept"},
       {"F1, F2, F3", "show the help, the log, the details"},
       {"F9", "switch between the full screen and line mode"},
-      {"F10, Ctrl-C", "show the menu, which has all of these, and ways to leave"},
+      {"F10, Ctrl-C", "show the menu, which also lets you start over or leave"},
       {"Ctrl-L", "redraw the screen, and detect its size"}};
   for (const auto& [key, what] : kKeys) page.Say(Labelled(key, what));
 }
@@ -122,9 +125,11 @@ std::string_view StageWord(session::Stage stage) {
 std::string RateText(const Model& model) {
   const Work& work = model.work;
   std::string text = fmt::format("{} of {}", FormatSize(work.done), FormatSize(work.total));
-  const std::int64_t took = model.now - work.stage_began;
-  if (took < 1000 || work.done == 0) return text;
-  const std::uint64_t rate = work.done * 1000 / static_cast<std::uint64_t>(took);
+  constexpr std::int64_t kShortestSample = 3000;  // milliseconds; a disk's first reads are slow
+  const std::int64_t took = model.now - work.measured_since;
+  if (took < kShortestSample) return text;
+  const std::uint64_t rate =
+      (work.done - work.done_before) * 1000 / static_cast<std::uint64_t>(took);
   if (rate == 0) return text;
   const std::uint64_t left = (work.total - std::min(work.done, work.total)) / rate;
   return text + fmt::format(", {}/s, {} s left", FormatSize(rate), left);

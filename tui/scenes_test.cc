@@ -173,6 +173,7 @@ Finished Story::Find(const FindTask& task) const {
     finished.devices.insert(path);
     if (!attached_[i].starts_with("backup")) {
       finished.disks.push_back(StateDisk(path));
+      if (alter_disk) alter_disk(finished.disks.back());
       continue;
     }
     finished.disks.push_back(PlainDisk(path, "no etcd data found"));
@@ -278,6 +279,8 @@ void Story::WorkHalf() {
           Stage::kUnlock,
           "key slot 0, ext4; opened with a copy-on-write overlay, so nothing is written yet")}));
   Take(Hear(model, StageBegan{Stage::kInspect}));
+  model.now += 9000;
+  Take(Hear(model, Progressed{Stage::kInspect, 0, std::uint64_t{1} << 30}));
   model.now += 4000;
   Take(Hear(model, Progressed{Stage::kInspect, std::uint64_t{300} << 20, std::uint64_t{1} << 30}));
 }
@@ -393,6 +396,20 @@ void PlaySeveralDisks(Recorder& recorder) {
   Story interrupted({"newer-interrupted"});
   ToSituation(interrupted);
   recorder.Keep("situation-interrupted", interrupted);
+
+  Story copies({"newer", "newer"});
+  copies.alter_disk = [](disk::FoundDisk& disk) {
+    disk.luks_uuid = disk.inside.uuid = StateDisk("/dev/vdb").luks_uuid;
+    disk.read_only = disk.path == "/dev/vdb";
+    disk.serial.clear();
+  };
+  ToDisks(copies);
+  recorder.Keep("disks-copies", copies);
+
+  Story read_only;
+  read_only.alter_disk = [](disk::FoundDisk& disk) { disk.read_only = true; };
+  ToSituation(read_only);
+  recorder.Keep("situation-read-only", read_only);
 
   Story clusters({"newer", "full"});
   ToSituation(clusters);

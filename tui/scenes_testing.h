@@ -43,7 +43,8 @@ class Story {
 
   std::vector<Effect> others;  // effects that are no tasks
   int started = 0;
-  std::string locked;  // a disk that the secret does not unlock
+  std::string locked;                                // a disk that the secret does not unlock
+  std::function<void(disk::FoundDisk&)> alter_disk;  // changes each state disk that a scan finds
 
  private:
   void Take(Effects effects);

@@ -81,10 +81,15 @@ Effects ExamineMarked(Model& model, std::optional<SecretFrom> secret, std::strin
 std::vector<disk::FoundDisk> OtherDisks(const Model& model);
 // The path of such a disk, and what it is.
 std::string DescribeOtherDisk(const disk::FoundDisk& disk);
-// Appends the disk's LUN and serial number to `name`, or else its UUID. A directory has none.
+// Appends the disk's LUN and serial number to `name`, or else its UUID, or else what
+// distinguishes it from its copies. A directory has none of these.
 std::string WithIdentity(const Model& model, const std::string& name, const Place& place);
 // The same for its path.
 std::string DescribePlace(const Model& model, const Place& place);
+// Returns the other disks with this disk's UUID. Which of them is the original is not known.
+std::vector<const disk::FoundDisk*> CopiesOf(const Model& model, const Place& place);
+// Returns why the chosen disk cannot be written and what to do about it; empty if it can.
+std::vector<Line> ReadOnlyLines(const Model& model);
 // One line for each disk that may have etcd data and was not compared.
 std::vector<std::string> LeftOut(const Model& model);
 // The disks among those that the operator has not set aside: they are locked, unreadable or new.

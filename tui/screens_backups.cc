@@ -19,13 +19,14 @@ void BeginRestore(Model& model, std::string from) {
 Choice DescribeBackup(const FoundBackup& backup, bool names_member, bool is_stranger) {
   Choice choice{fmt::format("{} on {}", Printable(backup.path), backup.disk)};
   choice.details = {
-      Text(fmt::format("{} of {}, {}", backup.is_directory ? "snapshots, the newest" : "snapshot",
+      Text(fmt::format("{} made {}, {}", backup.is_directory ? "newest snapshot" : "snapshot",
                        FormatTime(backup.made, "%F %H:%M UTC"), FormatSize(backup.size)))};
   if (!names_member || backup.members.empty()) return choice;
   const std::string member =
       causes::NameOf(std::ranges::min(backup.members, {}, &raftlog::Member::name));
-  choice.details.push_back(is_stranger ? Text("another cluster, that of " + member, Style::kWarn)
-                                       : Text("the cluster of " + member));
+  choice.details.push_back(is_stranger
+                               ? Text("from another cluster, which has " + member, Style::kWarn)
+                               : Text("from the cluster of " + member));
   return choice;
 }
 
@@ -70,7 +71,7 @@ Effects OpenRestore(Model& model) {
 Page RestoreTargetPage(const Model& model) {
   Page page = Blank(model);
   page.Say("The backup is restored onto one disk. The others stay as they are.");
-  page.view.question = "Which disk shall get the backup?";
+  page.view.question = "Which disk do you want to restore the backup to?";
   for (const std::size_t i : RestoreTargets(model)) {
     page.Add(DescribeTarget(model, model.examined[i]), [i](Model& m) {
       m.preference.disk = i;
@@ -100,9 +101,8 @@ Page BackupsPage(const Model& model) {
   std::ranges::stable_partition(backups, std::not_fn(is_stranger));
   const bool has_strangers = std::ranges::any_of(backups, is_stranger);
   const bool has_no_default = has_strangers || AreOfSeveralClusters(backups);
-  page.Say(
-      fmt::format("The backup is restored onto {}. Files that are there now are kept beside it.",
-                  chosen.place.Name()));
+  page.Say(fmt::format("The backup is restored onto {}. The existing files are kept.",
+                       chosen.place.Name()));
   if (backups.empty() && UsesDisks(model)) {
     page.Say(
         "No backup was found on the attached disks. If you attach a disk now, go back to the "
@@ -110,7 +110,7 @@ Page BackupsPage(const Model& model) {
         Style::kWarn);
   }
   if (has_no_default) {
-    page.Say(has_strangers ? "A backup has only members that this node does not know."
+    page.Say(has_strangers ? "A backup lists only members that are unknown to this node."
                            : "These backups belong to different clusters.",
              Style::kWarn);
   }

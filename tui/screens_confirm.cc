@@ -72,11 +72,15 @@ void SayWhatIsKept(const Model& model, Page& page) {
     const std::string made = FormatTime(outcome.backup->at, "%F %H:%M UTC");
     page.Say(Labelled("Backup", fmt::format("{}, revision {}{}", model.proposal->change.backup.from,
                                             outcome.backup->revision,
-                                            outcome.backup->at == 0 ? "" : ", of " + made)));
+                                            outcome.backup->at == 0 ? "" : ", made " + made)));
   }
   if (!plan.loss.none()) return;
   if (plan.at_risk.empty()) return SayAll("At risk", WithoutOptions(plan.lost), Style::kWarn, page);
-  page.Say(Labelled("Kept", "every acknowledged write on this disk", Style::kGood));
+  const Place& place = model.chosen().place;
+  page.Say(Labelled("Kept",
+                    "every acknowledged write " +
+                        (place.is_disk() ? "on " + place.Name() : "in this data directory"),
+                    Style::kGood));
   if (plan.is_risk_on_others && model.assessment.cluster.size() > 1) {
     return SayRiskAfterComparison(model, page);
   }
@@ -86,13 +90,13 @@ void SayWhatIsKept(const Model& model, Page& page) {
 void SayChanges(const session::Outcome& outcome, Page& page) {
   const etcd::Plan& plan = *outcome.plan;
   if (!plan.removed.empty()) {
-    page.Say(Labelled("Removed",
-                      causes::NamesOf(plan.removed) +
-                          ", which must be switched off, and never start with the old data again"));
+    page.Say(
+        Labelled("Removed", causes::NamesOf(plan.removed) +
+                                ", which must be switched off and never start with the old data"));
   }
   if (plan.compaction) page.Say(Labelled("Database", report::DescribeCompaction(*plan.compaction)));
   if (plan.lists_again || plan.compaction) {
-    page.Say(Labelled("History", "old revisions can no longer be read, so watchers relist"));
+    page.Say(Labelled("History", "old revisions are dropped, so clients reload their data"));
   }
   if (outcome.options.clear_alarms) page.Say(Labelled("Alarms", "are cleared"));
   for (const session::Outcome& other : outcome.others) {
@@ -239,6 +243,10 @@ Page ConfirmPage(const Model& model) {
 }
 
 Effects AskToConfirm(Model& model, Purpose purpose) {
+  if (purpose != Purpose::kSeal) {
+    model.notice = ReadOnlyLines(model);
+    if (!model.notice.empty()) return {};
+  }
   model.purpose = purpose;
   model.typed_confirmation.clear();
   return Open(model, Screen::kConfirm);

@@ -14,7 +14,7 @@ bool HasCandidates(const Model& model) {
 
 // Without the node's files, a disk whose etcd data is gone looks like any other file system.
 bool CanTakeBackup(const disk::FoundDisk& disk) {
-  return disk.inside.kind == disk::ContentKind::kFileSystem && !disk.in_use;
+  return disk.inside.kind == disk::ContentKind::kFileSystem && !disk.in_use && !disk.read_only;
 }
 
 bool IsWorthMentioning(const disk::FoundDisk& disk) {
@@ -36,20 +36,65 @@ std::string IdentifyDisk(const disk::FoundDisk& disk) {
   return disk.slot.empty() ? "UUID " + disk.inside.uuid : disk.slot;
 }
 
-Choice DescribeCandidate(const disk::FoundDisk& disk) {
+const disk::FoundDisk* DiskAt(const Model& model, const std::string& path) {
+  const auto disk = std::ranges::find(model.disks, path, &disk::FoundDisk::path);
+  return disk == model.disks.end() ? nullptr : &*disk;
+}
+
+bool IsReadOnlyDisk(const Model& model, const Place& place) {
+  const disk::FoundDisk* const disk = DiskAt(model, place.disk);
+  return disk != nullptr && disk->read_only;
+}
+
+// Returns "the newest copy" or "the oldest copy" if the comparison has shown that, or else nothing.
+std::string_view AgeAmongCopies(const Model& model, const Place& place) {
+  const Assessment& assessment = model.assessment;
+  const auto find = [&](const std::string& path) {
+    return std::ranges::find(assessment.cluster, path,
+                             [&](std::size_t i) { return model.examined[i].place.disk; });
+  };
+  const auto own = find(place.disk);
+  bool is_newest = true;
+  bool is_oldest = true;
+  for (const disk::FoundDisk* const copy : CopiesOf(model, place)) {
+    const auto other = find(copy->path);
+    if (own == assessment.cluster.end() || other == assessment.cluster.end()) return {};
+    const bool is_ahead = !WritesOnlyOn(assessment, *own, *other).none();
+    const bool is_behind = !WritesOnlyOn(assessment, *other, *own).none();
+    is_newest = is_newest && is_ahead && !is_behind;
+    is_oldest = is_oldest && is_behind && !is_ahead;
+  }
+  return is_newest ? "the newest copy" : is_oldest ? "the oldest copy" : "";
+}
+
+Choice DescribeCandidate(const Model& model, const disk::FoundDisk& disk) {
   Choice choice{Headline(disk)};
   if (disk.has_state_token) {
     choice.label += "  Constellation state disk";
   } else if (!disk.luks_uuid.empty()) {
     choice.label += "  encrypted";
   }
+  if (disk.read_only) choice.label += "  READ-ONLY";
   for (const std::string& etcd : disk.etcds) choice.details.push_back(Text(etcd));
   if (disk.is_emptied) choice.details.push_back(Text(disk.why));
   std::vector<std::string> identity;
   if (!disk.luks_uuid.empty()) identity.push_back("UUID " + disk.luks_uuid);
   if (!disk.slot.empty() || !disk.serial.empty()) identity.push_back(IdentifyDisk(disk));
-  if (!identity.empty())
-    choice.details.push_back(Text(fmt::format("{}", fmt::join(identity, ", "))));
+  // They share a row only if that is not wrapped at 80 columns.
+  constexpr std::size_t kDetailWidth = 66;
+  const std::string joined = fmt::format("{}", fmt::join(identity, ", "));
+  if (!identity.empty() && joined.size() <= kDetailWidth) identity = {joined};
+  for (std::string& part : identity) choice.details.push_back(Text(std::move(part)));
+  const auto copies = CopiesOf(model, {"", disk.path, ""});
+  if (!copies.empty() && copies.front() < &disk) {
+    choice.details.push_back(Text(
+        fmt::format("a copy of {}, or its original: the UUID is the same", copies.front()->path),
+        Style::kWarn));
+  }
+  if (disk.read_only) {
+    choice.details.push_back(
+        Text("can be compared, but must be attached read-write to be repaired", Style::kWarn));
+  }
   return choice;
 }
 
@@ -83,7 +128,7 @@ void SayOtherDisks(const Model& model, Page& page) {
 Effects ContinueFromDisks(Model& model, bool wants_backup) {
   const std::vector<Place> places = MarkedPlaces(model);
   if (places.empty()) {
-    model.notice = {Text("Mark at least one entry with Space first.", Style::kWarn)};
+    model.notice = {Text("Mark at least one entry first.", Style::kWarn)};
     return {};
   }
   model.wants_backup = wants_backup;
@@ -105,7 +150,7 @@ void AddCandidates(const Model& model, Page& page) {
   };
   for (const std::string& directory : model.setup.data_directories) add({directory});
   for (const disk::FoundDisk& disk : model.disks) {
-    if (disk.is_candidate) add(DescribeCandidate(disk));
+    if (disk.is_candidate) add(DescribeCandidate(model, disk));
   }
   page.FocusNext();
   const bool compares = std::ranges::count(model.marks, true) > 1;
@@ -141,12 +186,17 @@ Page DisksPage(const Model& model) {
         "This wizard finds out why etcd is down, and repairs it. Nothing is changed until you "
         "confirm.");
     SayOtherDisks(model, page);
-    page.view.question = UsesDisks(model) ? "Which disks belong to the cluster? Space sets a mark."
+    page.view.question = UsesDisks(model) ? "Which disks belong to the cluster?"
                                           : "Which data directories belong to the cluster?";
     AddCandidates(model, page);
   } else {
     page.Say("No disk with etcd data was found.", Style::kBad);
     page.Say("Attach the disks of all surviving members to this machine. They will appear here.");
+    if (model.setup.appliance && std::ranges::none_of(model.disks, IsWorthMentioning)) {
+      page.Say(
+          "If an attached disk is not listed, this image may have no driver for its controller "
+          "(LSI, USB). Use VirtIO, PVSCSI, SATA or NVMe.");
+    }
     SayOtherDisks(model, page);
     page.view.question = "What do you want to do?";
   }
@@ -188,6 +238,9 @@ Effects Scan(Model& model) {
 
 Effects ExamineMarked(Model& model, std::optional<SecretFrom> secret, std::string received) {
   std::vector<Place> places = MarkedPlaces(model);
+  // Of equal copies the first is chosen, so it should be one that can be repaired.
+  std::ranges::stable_partition(places,
+                                [&](const Place& place) { return !IsReadOnlyDisk(model, place); });
   if (!received.empty()) received += ". ";
   received += places.size() > 1 ? "Examining and comparing the data" : "Examining the data";
   // The key from the TPM would otherwise be used again, in place of the secret that was entered.
@@ -217,8 +270,36 @@ std::string DescribeOtherDisk(const disk::FoundDisk& disk) {
 }
 
 std::string WithIdentity(const Model& model, const std::string& name, const Place& place) {
-  const auto disk = std::ranges::find(model.disks, place.disk, &disk::FoundDisk::path);
-  return disk == model.disks.end() ? name : fmt::format("{} ({})", name, IdentifyDisk(*disk));
+  const disk::FoundDisk* const disk = DiskAt(model, place.disk);
+  if (disk == nullptr) return name;
+  std::vector<std::string> twins;
+  for (const disk::FoundDisk* const copy : CopiesOf(model, place)) {
+    if (IdentifyDisk(*copy) == IdentifyDisk(*disk)) twins.push_back(copy->path);
+  }
+  if (twins.empty()) return fmt::format("{} ({})", name, IdentifyDisk(*disk));
+  const std::string_view age = AgeAmongCopies(model, place);
+  return fmt::format("{} ({}{}{}not {} with the same UUID)", name,
+                     name == disk->path ? "" : disk->path + ", ", age, age.empty() ? "" : ", ",
+                     JoinWithAnd(twins, " or "));
+}
+
+std::vector<const disk::FoundDisk*> CopiesOf(const Model& model, const Place& place) {
+  std::vector<const disk::FoundDisk*> copies;
+  const disk::FoundDisk* const disk = DiskAt(model, place.disk);
+  if (disk == nullptr || disk->inside.uuid.empty()) return copies;
+  for (const disk::FoundDisk& other : model.disks) {
+    if (&other != disk && other.is_candidate && other.inside.uuid == disk->inside.uuid) {
+      copies.push_back(&other);
+    }
+  }
+  return copies;
+}
+
+std::vector<Line> ReadOnlyLines(const Model& model) {
+  const Place& place = model.chosen().place;
+  if (!IsReadOnlyDisk(model, place)) return {};
+  return {Text(place.Name() + " is read-only, so it cannot be changed.", Style::kBad),
+          Text("Attach it again as read-write, or attach a writable copy. Then scan again.")};
 }
 
 std::string DescribePlace(const Model& model, const Place& place) {
@@ -235,8 +316,8 @@ std::vector<etcd::Copy> UnreadDisks(const Model& model) {
   for (std::size_t i = 0; i < model.examined.size(); ++i) {
     const Examined& other = model.examined[i];
     if (i == model.assessment.chosen || other.has_data() || other.is_empty()) continue;
-    const auto disk = std::ranges::find(model.disks, other.place.disk, &disk::FoundDisk::path);
-    if (disk != model.disks.end() && !session::MayHoldEtcd(*disk)) continue;
+    const disk::FoundDisk* const disk = DiskAt(model, other.place.disk);
+    if (disk != nullptr && !session::MayHoldEtcd(*disk)) continue;
     unread.push_back(session::UnreadablePlace(other.place.Name(),
                                               other.status ? Error() : other.status.error()));
   }

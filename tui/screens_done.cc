@@ -110,7 +110,7 @@ Page DonePage(const Model& model) {
   } else if (model.undone) {
     page.view.title = "Undone";
     page.Say("Undone: every changed file is exactly as it was before the rescue.", Style::kGood);
-    page.Say("Whatever kept etcd down then, such as quorum loss, keeps it down again.");
+    page.Say("The original problem, such as quorum loss, is back, so etcd will stay down.");
   } else {
     SayWhatWasRescued(model, page);
     SayNextSteps(model, page);

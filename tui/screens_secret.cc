@@ -205,7 +205,7 @@ void AddSources(const Model& model, const disk::FoundDisk* other_kind, Page& pag
   }
   if (is_sealed && model.is_tpm_spent) {
     page.Add(
-        Choice{.label = "The TPM releases its secret again after a reboot", .selectable = false},
+        Choice{.label = "To use the secret in the TPM again, reboot first", .selectable = false},
         nullptr);
   }
 }
@@ -214,8 +214,8 @@ void AddSources(const Model& model, const disk::FoundDisk* other_kind, Page& pag
 void OfferEncryption(const Model& model, std::string_view what, std::string_view how,
                      std::string_view file, Page& page) {
   if (model.setup.key == nullptr) return;
-  page.Say(
-      fmt::format("To keep {} out of the console's logs, {}, and paste the output:", what, how));
+  page.Say(fmt::format("To keep {} out of the console's logs, {}, and {} the output:", what, how,
+                       model.has_clipboard ? "paste" : "enter"));
   page.Say(Line{"", model.setup.key->CommandFor(file), Style::kCommand, 4});
 }
 
@@ -230,8 +230,9 @@ void AcknowledgeInput(const Model& model, Page& page) {
   if (text.empty() || (model.pasting && !LacksClosingBrace(text))) return;
   const bool is_encrypted = IsInputEncrypted(model);
   if (AwaitsMoreLines(model)) {
-    return say(is_encrypted ? "The encrypted text is cut off: its END line is missing. Paste the "
-                              "rest, or all of it again. Ctrl-U starts over."
+    return say(is_encrypted ? fmt::format("The encrypted text is cut off: its END line is missing. "
+                                          "{} the rest, or all of it again. Ctrl-U starts over.",
+                                          model.has_clipboard ? "Paste" : "Enter")
                             : "Input received, but not the closing brace yet.",
                Style::kWarn);
   }
@@ -255,9 +256,15 @@ void SayWhySecretIsNeeded(const Model& model, const disk::FoundDisk* other_kind,
   if (other_kind == nullptr) {
     OfferEncryption(model, "the master secret", "run this on your workstation",
                     "constellation-mastersecret.json", page);
-    page.Say(model.setup.key == nullptr
-                 ? "Paste or type the content of constellation-mastersecret.json, or a disk's key."
-                 : "You can also paste the file itself, or one disk's key in hex or base64.");
+    if (model.setup.key == nullptr) {
+      page.Say("Enter the content of constellation-mastersecret.json, or a disk's key.");
+    } else if (model.has_clipboard) {
+      page.Say("You can also paste the file itself, or one disk's key in hex or base64.");
+    } else {
+      page.Say(
+          "You can also type the file's content, or one disk's key in hex or base64. The serial "
+          "console saves you the typing.");
+    }
     return;
   }
   if (secret::IsTalosVolume(other_kind->partition)) {
@@ -308,8 +315,8 @@ void AskForPin(const Model& model, Page& page) {
                    "secret cannot be used to restore a backup."
                  : "Secure Boot is off, so the secret needs a PIN. Otherwise anyone who boots "
                    "another system on this machine could read it.");
-    page.view.question =
-        model.step == SecretStep::kNewPin ? "Which PIN shall protect it?" : "Repeat the PIN.";
+    page.view.question = model.step == SecretStep::kNewPin ? "Choose a PIN to protect the secret."
+                                                           : "Repeat the PIN.";
   }
   OfferEncryption(model, "the PIN", "run this on your workstation, type the PIN and Ctrl-D", "",
                   page);

@@ -9,7 +9,7 @@ namespace {
 
 // ---- the table of members ----
 
-using TableRow = std::array<std::string, 4>;
+using TableRow = std::array<std::string, 3>;
 
 std::string ShortPath(const std::string& path) {
   constexpr std::size_t kLongest = 16;
@@ -42,20 +42,28 @@ std::string DescribeState(const Model& model, std::size_t position) {
                       : fmt::format("{}, may be {}", state, direction);
 }
 
+void SayCopies(const Model& model, Page& page) {
+  std::set<std::string> named;
+  for (const Examined& one : model.examined) {
+    std::vector<std::string> paths = {one.place.disk};
+    for (const auto* const copy : CopiesOf(model, one.place)) paths.push_back(copy->path);
+    if (paths.size() == 1 || named.contains(one.place.disk)) continue;
+    named.insert(paths.begin(), paths.end());
+    page.Say(JoinWithAnd(paths) + " are copies of one disk.");
+  }
+}
+
 void SayMembers(const Model& model, Page& page) {
   if (std::ranges::none_of(model.examined, &Examined::has_data) && model.examined.size() < 2)
     return;
-  std::vector<TableRow> rows = {{"Member", "Seen on", "", "State"}};
+  std::vector<TableRow> rows = {{"Member", "Seen on", "State"}};
   const auto name_of = [&](const raftlog::Member& member) {
     return member.name.empty() && member.peer_urls.empty() ? "unknown"
                                                            : model.names.In(causes::NameOf(member));
   };
   const auto add_disk = [&](std::size_t i) {
     const Examined& one = model.examined[i];
-    rows.push_back({name_of(one.member),
-                    fmt::format("{} {}", i == model.assessment.chosen ? "this" : "other",
-                                one.place.is_disk() ? "disk" : "directory"),
-                    ShortPath(one.place.Name()), DescribeState(model, i)});
+    rows.push_back({name_of(one.member), ShortPath(one.place.Name()), DescribeState(model, i)});
   };
   add_disk(model.assessment.chosen);
   for (std::size_t i = 0; i < model.examined.size(); ++i) {
@@ -67,20 +75,20 @@ void SayMembers(const Model& model, Page& page) {
   for (const raftlog::Member& member : model.assessment.unseen) {
     if (has_steps && model.assessment.voters > 3) break;
     const bool is_silent = compat::Contains(silent, member.id, &raftlog::Member::id);
-    rows.push_back({name_of(member), "not seen", "", is_silent ? "does not respond" : "unknown"});
+    rows.push_back({name_of(member), "not seen", is_silent ? "does not respond" : "unknown"});
   }
   // After the heading and the chosen disk, the members come in the order of the later screens.
   std::ranges::stable_sort(std::span(rows).subspan(2), {},
                            [](const TableRow& row) { return std::string_view(row.front()); });
-  std::array<std::size_t, 3> widths{};
+  std::array<std::size_t, 2> widths{};
   for (const TableRow& row : rows) {
     for (std::size_t i = 0; i < widths.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
   }
   for (const TableRow& row : rows) {
-    page.Say(fmt::format("{:<{}}  {:<{}} {:<{}}  {}", row[0], widths[0], row[1], widths[1], row[2],
-                         widths[2], row[3]),
+    page.Say(fmt::format("{:<{}}   {:<{}}   {}", row[0], widths[0], row[1], widths[1], row[2]),
              &row == &rows.front() ? Style::kLabel : Style::kPlain);
   }
+  SayCopies(model, page);
   if (!has_steps) page.Say("");
 }
 
@@ -102,8 +110,9 @@ std::string DescribeQuorum(const Model& model) {
   }
   if (voters < 2) return "etcd cannot serve from this data until it is repaired.";
   if (model.assessment.cluster.size() > 1) {
-    return fmt::format("Too few members are intact for quorum, and {} has the best data.",
-                       causes::NameOf(chosen.member));
+    return fmt::format(
+        "Too few members are intact for quorum, and {} has the best data.",
+        chosen.place.is_disk() ? chosen.place.Name() : causes::NameOf(chosen.member));
   }
   return fmt::format("Only 1 of {} is here, and etcd needs {} for quorum.",
                      Plural(voters, "# member", "# members"), voters / 2 + 1);
@@ -153,13 +162,24 @@ void AddUndo(const Model& model, Page& page) {
 }
 
 // The keys of the other disks are kept.
+Effects ScanFromStart(Model& model) {
+  Jump(model, Screen::kDisks, {});
+  return Scan(model);
+}
+
 void AddNewDisk(const Model& model, Page& page) {
   if (!model.has_new_devices) return;
   page.FocusNext();
-  page.Add(Choice{"Compare the new disk"}, [](Model& m) {
-    Jump(m, Screen::kDisks, {});
-    return Scan(m);
-  });
+  page.Add(Choice{"Compare the new disk"}, ScanFromStart);
+}
+
+void AddReadOnlyRefusal(const Model& model, Page& page) {
+  std::vector<Line> refusal = ReadOnlyLines(model);
+  if (refusal.empty()) return;
+  // A repair that was chosen anyway has left the same notice.
+  if (model.notice.empty()) std::ranges::move(refusal, std::back_inserter(page.view.notice));
+  page.FocusNext();
+  page.Add(Choice{"Scan again"}, ScanFromStart);
 }
 
 // A disk that was not read may have the best data, so reading it is the default.
@@ -269,9 +289,9 @@ void ShowOtherCure(const Model& model, Page& page) {
   const causes::Cause& cause = *FindCause(model.chosen());
   page.Say(cause.summary, Style::kStrong);
   SayCure(cause, page);
-  page.view.question = "A rescue is not the cure for this. What do you want to do?";
+  page.view.question = "A rescue will not fix this. What do you want to do?";
   AddLeave(model, page, ", and follow these steps");
-  AddRepair(model, "Go on anyway: ", page);
+  AddRepair(model, "Continue anyway: ", page);
   AddUndo(model, page);
   AddBackups(page);
 }
@@ -300,7 +320,7 @@ void ShowInterrupted(const Model& model, Page& page) {
                        model.chosen().place.Name()),
            Style::kStrong);
   page.Say(
-      "Do not start etcd on this data. Undo restores it, and the wizard then goes on to the "
+      "Do not start etcd on this data. Undo restores it, and the wizard then repeats the "
       "rescue.");
   page.view.question = "What do you want to do?";
   AddUndo(model, page);
@@ -324,7 +344,7 @@ void ShowNoData(const Model& model, Page& page) {
 
 void ShowSeveralClusters(const Model& model, Page& page) {
   page.Say("These disks belong to different clusters.", Style::kStrong);
-  page.view.question = "Which cluster do you want to look at?";
+  page.view.question = "Which cluster do you want to examine?";
   std::set<std::uint64_t> offered;
   for (std::size_t i = 0; i < model.examined.size(); ++i) {
     const Examined& one = model.examined[i];
@@ -361,6 +381,9 @@ Page SituationPage(const Model& model) {
   const Verdict verdict = model.assessment.verdict;
   SayMembers(model, page);
   kShow[static_cast<std::size_t>(verdict)](model, page);
+  if (verdict == Verdict::kRepair || verdict == Verdict::kInterrupted) {
+    AddReadOnlyRefusal(model, page);
+  }
   if (verdict != Verdict::kSeveralClusters) {
     for (std::string& line : LeftOut(model)) {
       page.view.notice.push_back(Text(Capitalized(std::move(line)) + ".", Style::kWarn));
@@ -380,8 +403,10 @@ Page SituationPage(const Model& model) {
 
 Page OthersMayRunPage(const Model& model) {
   Page page = Blank(model);
-  page.Say("Nothing was changed. A rescue beside running members would create a second cluster.",
-           Style::kStrong);
+  page.Say(
+      "Nothing was changed. A rescue while other members are running would create a second "
+      "cluster.",
+      Style::kStrong);
   page.Say("");
   page.Say(StepLines(
       {{{.sentence = "if enough members can be started for a quorum, start them with their disks; "

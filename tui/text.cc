@@ -96,7 +96,8 @@ std::vector<std::u32string> Wrap(std::u32string_view text, std::size_t width) {
   return lines;
 }
 
-std::vector<std::u32string> FoldCommand(std::u32string_view command, std::size_t width) {
+std::vector<std::u32string> FoldCommand(std::u32string_view command, std::size_t width,
+                                        bool fills_rows) {
   std::vector<std::u32string> rows;
   while (command.size() > width) {
     // Between two words, else inside of one; in single quotes a backslash would be part of the
@@ -117,7 +118,9 @@ std::vector<std::u32string> FoldCommand(std::u32string_view command, std::size_t
       }
     }
     const std::size_t cut = between > 0 ? between : inside > 0 ? inside : width - 1;
-    rows.push_back(std::u32string(command.substr(0, cut)) + U'\\');
+    std::u32string& row = rows.emplace_back(command.substr(0, cut));
+    if (fills_rows && between > 0) row.resize(width - 1, U' ');
+    row += U'\\';
     command.remove_prefix(cut);
   }
   rows.emplace_back(command);
@@ -154,26 +157,32 @@ void Cells::MakeAscii() {
 }
 
 Look LookOf(Style style, bool colours) {
-  static constexpr Look kLooks[] = {
-      {},                                                              // kPlain
-      {.bold = true},                                                  // kStrong
-      {.front = Colour::kCyan},                                        // kLabel
-      {},                                                              // kDim
-      {.bold = true, .front = Colour::kGreen},                         // kGood
-      {.bold = true, .front = Colour::kYellow},                        // kWarn
-      {.bold = true, .front = Colour::kRed},                           // kBad
-      {.bold = true, .front = Colour::kWhite, .back = Colour::kBlue},  // kBar
-      {.reverse = true},                                               // kFocus
-      {},                                                              // kField
-      {},                                                              // kRule
-      {.bold = true, .front = Colour::kCyan},                          // kCommand
-      {.back = Colour::kBlue}};                                        // kBackdrop
+  using enum Colour;
+  // Text on the panel is never bold: many terminals would show it in a lighter colour.
+  constexpr Look kBlackOnPanel = {.front = kBlack, .back = kWhite};
+  constexpr Look kBlueOnPanel = {.front = kBlue, .back = kWhite};
+  constexpr Look kWhiteOnBlue = {.bold = true, .front = kWhite, .back = kBlue};
+  constexpr Look kBold = {.bold = true};
+  constexpr Look kReverse = {.reverse = true};
+  // With colours, and without.
+  static constexpr std::pair<Look, Look> kLooks[] = {
+      {kBlackOnPanel, {}},                                     // kPlain
+      {kBlueOnPanel, kBold},                                   // kStrong
+      {kBlueOnPanel, {}},                                      // kLabel
+      {kBlackOnPanel, {}},                                     // kDim
+      {{.front = kBlack, .back = kGreen}, kBold},              // kGood
+      {{.front = kRed, .back = kWhite}, kBold},                // kWarn
+      {{.bold = true, .front = kWhite, .back = kRed}, kBold},  // kBad
+      {kWhiteOnBlue, {.bold = true, .reverse = true}},         // kBar
+      {kWhiteOnBlue, kReverse},                                // kFocus
+      {kBlackOnPanel, {}},                                     // kField
+      {kBlackOnPanel, {}},                                     // kRule
+      {kBlueOnPanel, kBold},                                   // kCommand
+      {{.front = kWhite, .back = kBlue}, {}},                  // kBackdrop
+      {{.front = kWhite, .back = kBlack}, {}}};                // kShadow
   static_assert(std::size(kLooks) == CountOf<Style>());
-  Look look = kLooks[static_cast<std::size_t>(style)];
-  if (colours) return look;
-  look.reverse = look.reverse || style == Style::kBar;
-  look.front = look.back = Colour::kDefault;
-  return look;
+  const auto& [coloured, monochrome] = kLooks[static_cast<std::size_t>(style)];
+  return colours ? coloured : monochrome;
 }
 
 }  // namespace rescue::tui

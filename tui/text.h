@@ -23,6 +23,7 @@ enum class Style : std::uint8_t {
   kRule,
   kCommand,   // to be typed elsewhere; never broken like a sentence
   kBackdrop,  // around the box
+  kShadow,
 };
 
 inline constexpr int kLabelColumn = 13;  // a report's labels and a blank
@@ -55,8 +56,10 @@ std::u32string ToAscii(std::u32string_view cells);
 std::vector<std::u32string> Wrap(std::u32string_view text, std::size_t width);
 
 // A command in rows of at most `width` cells that a shell reads as one line: each but the last ends
-// with a backslash.
-std::vector<std::u32string> FoldCommand(std::u32string_view command, std::size_t width);
+// with a backslash. With `fills_rows`, spaces between two words move that to the last cell: some
+// terminals copy the coloured cells after it as spaces, which would end the command.
+std::vector<std::u32string> FoldCommand(std::u32string_view command, std::size_t width,
+                                        bool fills_rows = false);
 
 // The lines of a report. Their style follows the label.
 std::vector<Line> FromReport(const std::vector<report::AnswerLine>& lines,
@@ -116,11 +119,10 @@ class Cells {
 // ANSI numbers; kDefault leaves the terminal's own.
 enum class Colour : signed char {
   kDefault = -1,
+  kBlack = 0,
   kRed = 1,
   kGreen = 2,
-  kYellow = 3,
   kBlue = 4,
-  kCyan = 6,
   kWhite = 7,
 };
 

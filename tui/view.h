@@ -78,6 +78,7 @@ struct View {
   std::vector<Command> commands;
   // What is typed or pasted is a secret, whatever has the focus.
   bool takes_secret = false;
+  bool can_be_copied = true;  // a long command then has to be shown without borders
 
   int items() const { return static_cast<int>(fields.size() + choices.size()); }
   // What has the focus; nothing when it is of the other kind.

@@ -40,6 +40,38 @@ std::string ExcerptAndEnd(const std::string& name, std::size_t begin) {
          name.substr(name.size() - kEnd);
 }
 
+using NameForms = std::map<std::string, std::string>;  // by name
+
+bool AreDistinct(const NameForms& forms) {
+  std::set<std::string> seen;
+  return std::ranges::all_of(forms,
+                             [&](const auto& one) { return seen.insert(one.second).second; });
+}
+
+// Applies the first rule that keeps these names distinct. Without one, they stay as they are.
+NameForms ShortenTogether(const std::set<std::string>& names) {
+  NameForms forms;
+  const auto takes = [&](const auto& shorten) {
+    for (const std::string& name : names) {
+      const std::string& form = forms[name] =
+          name.size() <= ShortNames::kLongest ? name : shorten(name);
+      if (form.empty() || form.size() > ShortNames::kLongest) return false;
+    }
+    return AreDistinct(forms);
+  };
+  if (takes(LastWords)) return forms;
+  const std::string& first = *names.begin();
+  const auto common =
+      static_cast<std::size_t>(std::ranges::mismatch(first, *names.rbegin()).in1 - first.begin());
+  if (takes([&](const std::string& name) { return ExcerptAndEnd(name, common); })) return forms;
+  constexpr std::size_t kLongestName = 256;
+  for (std::size_t begin = 0; begin < kLongestName; ++begin) {
+    if (takes([&](const std::string& name) { return Excerpt(name, begin); })) return forms;
+  }
+  for (const std::string& name : names) forms[name] = name;
+  return forms;
+}
+
 // ---- steps ----
 
 std::string PlaceText(const StepPlace& place) {
@@ -83,29 +115,26 @@ void AddSteps(const Steps& steps, std::string number, std::vector<Line>& lines) 
 
 }  // namespace
 
-ShortNames::ShortNames(std::set<std::string> names) {
-  names.erase("");
-  const auto takes = [&](const auto& shorten) {
-    std::set<std::string> seen;
-    for (const std::string& name : names) {
-      const std::string form = name.size() <= kLongest ? name : shorten(name);
-      if (form.empty() || form.size() > kLongest || !seen.insert(form).second) return false;
-    }
-    for (const std::string& name : names) {
-      if (name.size() > kLongest) forms_.emplace_back(name, shorten(name));
-    }
-    std::ranges::sort(forms_, std::greater(), [](const auto& form) { return form.first.size(); });
-    return true;
-  };
-  if (takes(LastWords)) return;
-  const std::string& first = *names.begin();
-  const auto common =
-      static_cast<std::size_t>(std::ranges::mismatch(first, *names.rbegin()).in1 - first.begin());
-  if (takes([&](const std::string& name) { return ExcerptAndEnd(name, common); })) return;
-  constexpr std::size_t kLongestName = 256;
-  for (std::size_t begin = 0; begin < kLongestName; ++begin) {
-    if (takes([&](const std::string& name) { return Excerpt(name, begin); })) return;
+ShortNames::ShortNames(const std::vector<std::set<std::string>>& clusters) {
+  NameForms all;
+  for (std::set<std::string> names : clusters) {
+    names.erase("");
+    const auto adds_distinctly = [&] {
+      NameForms joined = all;
+      joined.merge(ShortenTogether(names));
+      if (!AreDistinct(joined)) return false;
+      all = std::move(joined);
+      return true;
+    };
+    if (adds_distinctly()) continue;
+    for (const auto& known : all) names.insert(known.first);
+    if (adds_distinctly()) continue;
+    for (const std::string& name : names) all.emplace(name, name);
   }
+  for (const auto& [name, form] : all) {
+    if (name != form) forms_.emplace_back(name, form);
+  }
+  std::ranges::sort(forms_, std::greater(), [](const auto& form) { return form.first.size(); });
 }
 
 std::string ShortNames::In(std::string text) const {

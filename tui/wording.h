@@ -13,7 +13,8 @@ class ShortNames {
   static constexpr std::size_t kLongest = 20;
 
   ShortNames() = default;
-  explicit ShortNames(std::set<std::string> names);
+  // Each cluster is shortened by itself. A later one gets other forms if those would be ambiguous.
+  explicit ShortNames(const std::vector<std::set<std::string>>& clusters);
 
   // Returns the text with the short form of every name in it.
   std::string In(std::string text) const;

@@ -18,7 +18,7 @@ TEST_CASE("ShortNamesStayDistinct") {
       {"aproductionclusterinfrankfurt1", "aproductionclusterinfrankfurt12", "cp-1"},
       {"a-very-long-prefix-of-node-1", "long-prefix-of-node-1", "prefix-of-node-1"}};
   for (const auto& names : clusters) {
-    const ShortNames short_names(names);
+    const ShortNames short_names(std::vector{names});
     std::set<std::string> forms;
     for (const std::string& name : names) {
       INFO(name << " is " << short_names.In(name));
@@ -26,8 +26,18 @@ TEST_CASE("ShortNamesStayDistinct") {
       CHECK(forms.insert(short_names.In(name)).second);
     }
   }
-  CHECK(ShortNames(clusters[0]).In("stop constell-f2332c74-control-plane000002 now") ==
+  CHECK(ShortNames(std::vector{clusters[0]}).In("stop constell-f2332c74-control-plane000002 now") ==
         "stop control-plane000002 now");
+}
+
+TEST_CASE("AnotherClusterDoesNotChangeTheNamesOfTheFirst") {
+  const std::string own = "constell-f2332c74-control-plane000001";
+  const std::string stranger = "constell-9a01be55-control-plane000001";
+  const std::string joined = "constell-f2332c74-control-plane000002";
+  const ShortNames names(std::vector<std::set<std::string>>{{own}, {stranger}, {own, joined}});
+  CHECK(names.In(own) == "control-plane000001");
+  CHECK(names.In(joined) == "control-plane000002");
+  CHECK(names.In(stranger) == "9a01be...plane000001");
 }
 
 TEST_CASE("OurOptionsAreLeftOutAndEtcdsStay") {

@@ -11,6 +11,7 @@ from etcdlab import check, versions
 from etcdlab.tier import REPOSITORY
 
 import disaster
+import pixels
 import vm
 from cases import BOOT_PATIENCE, OFF_PATIENCE, copy_disk, digest
 from wizard_cases import FIRST_SCREEN, STEP_PATIENCE, SerialLine, VgaScreen, nowhere_in, the_wizard_on_the_screen
@@ -165,6 +166,8 @@ def play(name, is_graphical, bench):
     check(missing == 0, f"etcd lacks {missing} acknowledged writes")
     if name == "main":
         check_runbook(walk)
+    if name == "main" and is_graphical:
+        pixels.check_readme_picture(walk.screens[2], os.path.join(bench.lasting, f"{operator.label}-3.ppm"))
     return f"{walk.summary()} and the secret; etcd has every write, and accepts a new one"
 
 

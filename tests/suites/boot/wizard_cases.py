@@ -13,6 +13,7 @@ from etcdlab.tier import REPOSITORY
 
 sys.path.insert(0, os.path.join(REPOSITORY, "tests/suites/terminal"))
 
+import pixels  # noqa: E402
 import sealing  # noqa: E402
 import vm  # noqa: E402
 from cases import BOOT_PATIENCE, OFF_PATIENCE  # noqa: E402
@@ -47,7 +48,7 @@ class SerialLine:
         while True:
             before = self.seen
             shown = self.look(LOOK_EVERY)
-            flowing = " ".join(shown.replace("|", " ").split())
+            flowing = " ".join(re.sub("[|│]", " ", shown).split())
             if self.seen == before and all(text in flowing for text in texts):
                 return shown
             check(time.monotonic() < end, f"{texts} was not on the serial line within {patience} s:\n{shown}")
@@ -59,6 +60,7 @@ class SerialLine:
         self.type("\r")
 
 
+ONE_CELL_WIDE = "\x1b[1;2R"  # where a terminal with UTF-8 has its cursor after the wizard's test character
 UP, DOWN, ESCAPE = "\x1b[A", "\x1b[B", "\x1b"
 KEYS = {"\r": ["ret"], "\t": ["tab"], "\n": ["ret"], " ": ["spc"], "-": ["minus"], "=": ["equal"], "/": ["slash"],
         ".": ["dot"], ",": ["comma"], "+": ["shift", "equal"], "_": ["shift", "minus"], ":": ["shift", "semicolon"],
@@ -146,12 +148,26 @@ def unlock_with_the_tpm_and_rescue(running, line, uuid):
     check(b"Powering off." in running.console, "it goes off without a word")
 
 
+def check_first_screens(bench, running, line, uuid):
+    """The serial line has colours, and lines once its terminal has shown that it takes UTF-8. The screen has large type."""
+    line.wait("Which disks", uuid, "+----", patience=BOOT_PATIENCE)
+    line.type(ONE_CELL_WIDE)
+    line.wait("Which disks", uuid, "┌────")
+    with open(line.log, "rb") as file:
+        check(b"\x1b[47m" in file.read(), "the serial line has no light panel")
+    picture = os.path.join(bench.lasting, "wizard-on-a-framebuffer.ppm")
+    running.command("screendump", filename=picture)
+    pixels.check_large_font(picture)
+
+
 def the_wizard_on_a_serial_line(bench):
     """The secret comes sealed, as a credential, and with a PIN."""
     image, secret, uuid = bench.state_disk()
     with vm.Vm(bench.machine(disks=[image], tpm_state=sealing.sealed(bench, secret, "tpm"),
                              credentials={vm.TPM_CREDENTIAL: sealing.sealed(bench, secret, "text")})) as running:
-        unlock_with_the_tpm_and_rescue(running, SerialLine(running, bench.path("console.log")), uuid)
+        line = SerialLine(running, bench.path("console.log"))
+        check_first_screens(bench, running, line, uuid)
+        unlock_with_the_tpm_and_rescue(running, line, uuid)
     nowhere_in(bench.path("console.log"), [sealing.PIN])
     return "a wrong PIN, the right one, back and on again, rescued at 80x24 on ttyS0"
 
@@ -166,7 +182,7 @@ def the_wizard_seals(bench):
         line = SerialLine(running, bench.path("console.log"))
         line.wait("Which disks", "Seal a secret", patience=BOOT_PATIENCE)
         line.type(DOWN * 3)
-        for question, answer in (("> Seal a secret", ""), ("What is the secret?", document), ("Which PIN", sealing.PIN),
+        for question, answer in (("> Seal a secret", ""), ("What is the secret?", document), ("Choose a PIN", sealing.PIN),
                                  ("Repeat the PIN", sealing.PIN), ("Type seal to write", "seal")):
             line.wait(question)
             line.type(answer + "\r")
@@ -200,7 +216,7 @@ def a_restore_needs_more_than_the_sealed_secret(bench):
         answer(("> Power off", DOWN), ("Start over", DOWN * 3), ("> Continue", ""), ("What is the secret?", document),
                ("nothing to repair", DOWN))
         again = line.wait("What to do next", "safe to boot: yes")
-    steps, steps_again = (re.sub(r"[\s|]+", " ", screen[screen.index("was rescued"):screen.index("Then do the same")])
+    steps, steps_again = (re.sub(r"[\s|│]+", " ", screen[screen.index("was rescued"):screen.index("Then do the same")])
                           for screen in (done, again))
     check(steps == steps_again, f"the steps have changed:\n{done}\n{again}")
     return "restored with the master secret; the same steps when the disk is opened again"

@@ -79,7 +79,7 @@ def two_survivors(bench):
     before = sha256(behind)
     steps = play(bench, "two-survivors", behind, ahead,
                  after="rescue verify verify --disk /dev/ubdb --secret $SECRET --json\n")
-    said = steps["play"].expect(0, "this disk  /dev/ubdb", "written and verified")
+    said = steps["play"].expect(0, "   /dev/ubdb   intact", "written and verified")
     steps["verify"].expect(0)
     check(sha256(behind) == before, "the survivor that was not chosen was changed")
     return said.out.strip().splitlines()[-1]
