@@ -55,9 +55,10 @@ class Bench(TierBench):
         with open(os.path.join(cluster, "expected.json"), encoding="utf-8") as file:
             disaster.make_tree(os.path.join(cluster, "survivor"), json.load(file), tree)
         disaster.new_secret(secret)
+        size = disaster.disk_mib(tree) + 64  # A restore keeps the old files, and etcd then needs two new WAL segments.
         # A cheap key slot: an emulated processor takes seconds for a node's.
         uuid = disaster.run([os.path.join(REPOSITORY, "tests/uml/make-state-disk"), "--out", os.path.join(folder, "state.img"), "--size",
-                             str(disaster.disk_mib(tree)), "--secret", secret, "--tree", tree, "--argon2-memory", "1024"]).strip()
+                             str(size), "--secret", secret, "--tree", tree, "--argon2-memory", "1024"]).strip()
         disaster.save_snapshot(os.path.join(cluster, "survivor/member/snap/db"), os.path.join(folder, "snapshot.db"))
         shutil.copy(os.path.join(cluster, "expected.json"), folder)
         shutil.rmtree(cluster)

@@ -7,7 +7,7 @@ import shutil
 import socket
 import sys
 
-from etcdlab import check
+from etcdlab import check, node_boot
 
 import disaster
 import image_cases
@@ -113,7 +113,9 @@ def a_backup_on_a_second_disk_is_restored(bench):
                   "--out", bench.path("after"), "--log", bench.path("uml-read.log")])
     for name in ("member/restored", "member/snap/db", "member.before-restore/snap/db"):
         check(os.path.isfile(bench.path("after/var/lib/etcd", name)), f"there is no {name} on the volume")
-    return words
+    served = node_boot.boot(image, secret, bench.path("node"))
+    check(any(key.startswith(b"/registry/") for key in served), "the node's etcd has none of the backup's keys")
+    return f"{words}; a node boots from the disk, and serves {len(served)} keys"
 
 
 def a_snapshot_in_an_object_store_is_restored(bench):
