@@ -17,7 +17,7 @@ jobs:
       fail-fast: false
       matrix:
         suite: [unit, fuzz, torture, peers, symptoms, runbooks, lives, outages, disk, terminal, boot,
-                release, stores, clouds, hosts, kubernetes]
+                release, stores, clouds, hosts, kubernetes, kubelet]
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     # ci.yml explains the container and its environment.
@@ -34,6 +34,8 @@ jobs:
         with:
           fetch-depth: 0  # the release suite writes release notes from the history
           persist-credentials: false
+      - if: matrix.suite == 'kubelet'
+        uses: mamba-org/setup-micromamba@v2
       - run: tests/run --long ${{ matrix.suite }}
       - if: matrix.suite == 'unit'
         run: tests/plain-build

@@ -52,7 +52,7 @@ STAND_IN = r"""() {
   local count=1 line
   while read -r line; do count=$((count + 1)); done < calls
   { printf '%s\t' "$@"; echo; } >> calls
-  echo output
+  echo substituted-value
   [ $count != $failing ]
 }
 """
