@@ -5,8 +5,10 @@
 #include "rescue/common/base/json.h"
 #include "rescue/common/base/rescue_image.h"
 #include "rescue/programs/shared/at_boot.h"
+#include "rescue/programs/shared/repeat_result.h"
 #include "rescue/programs/shared/secret_option.h"
 #include "rescue/repair/report/report.h"
+#include "rescue/unlock/secret/age.h"
 
 namespace rescue::cli {
 namespace {
@@ -127,6 +129,11 @@ int RunJobFile(const JobOptions& options) {
   if (options.service.appliance) {
     console.Drain();
     (void)host::CarryOut(at_end);
+    if (at_end == host::AtEnd::kWait) {
+      // The process stays, so the key that decrypts a recorded secret must go.
+      (void)secret::RenewOneTimeKey();
+      RepeatResult(options.service.consoles, ResultLines(end));
+    }
   }
   return end.exit_code();
 }

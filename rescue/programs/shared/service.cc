@@ -1,7 +1,6 @@
 #include "rescue/programs/shared/service.h"
 
 #include "rescue/programs/shared/seal.h"
-#include "rescue/repair/report/report.h"
 
 namespace rescue::cli {
 
@@ -18,16 +17,24 @@ unattended::JobHooks MakeJobHooks(const ServiceOptions& options, secret::SecretS
   return hooks;
 }
 
-void ShowEnd(Console& console, const unattended::JobEnd& end, bool report) {
-  console.Lines(end.blob_lines);
-  console.Line("");
-  if (report) console.Lines(unattended::ReportLines(end), "  ");
-  for (const auto& warning : end.warnings) console.Line("  warning: " + warning);
-  console.Lines(SwapWarnings(), "  ");
-  if (!end.status) console.Lines(report::ToText(end.status.error()), "  ");
-  console.Line("");
+std::vector<std::string> ResultLines(const unattended::JobEnd& end) {
+  std::vector<std::string> lines = end.blob_lines;
+  for (const auto& part : {unattended::SummaryLines(end), SwapWarnings()}) {
+    for (const std::string& line : part) lines.push_back(line.empty() ? line : "  " + line);
+  }
+  lines.emplace_back();
   // The last line, always: automation waits for it.
-  console.Line(fmt::format("RESULT exit={} {}", end.exit_code(), end.text));
+  lines.push_back(fmt::format("RESULT exit={} {}", end.exit_code(), end.text));
+  return lines;
+}
+
+void ShowEnd(Console& console, const unattended::JobEnd& end, bool report) {
+  console.Line("");
+  if (const auto details = unattended::DetailLines(end); report && !details.empty()) {
+    console.Lines(details, "  ");
+    console.Line("");
+  }
+  console.Lines(ResultLines(end));
 }
 
 }  // namespace rescue::cli

@@ -17,7 +17,9 @@ struct ServiceOptions {
 // A PIN for sealing is read from `sources`.
 unattended::JobHooks MakeJobHooks(const ServiceOptions& options, secret::SecretSources sources);
 
-// Shows the end of a job. The last line is "RESULT exit=<code> <text>".
+// The summary of a job. The last line is "RESULT exit=<code> <text>".
+std::vector<std::string> ResultLines(const unattended::JobEnd& end);
+// Shows the end of a job: the detailed report if `report` is set, and then ResultLines.
 void ShowEnd(Console& console, const unattended::JobEnd& end, bool report);
 
 }  // namespace rescue::cli

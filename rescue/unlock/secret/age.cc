@@ -165,6 +165,11 @@ std::optional<AgeIdentity> GenerateIdentity() {
   return std::cmp_equal(got, key.size()) ? AgeIdentity::FromKey(std::move(key)) : std::nullopt;
 }
 
+std::optional<AgeIdentity>& ProcessIdentity() {
+  static std::optional<AgeIdentity> identity = GenerateIdentity();
+  return identity;
+}
+
 }  // namespace
 
 AgeIdentity::AgeIdentity(SecretBytes private_key, Bytes public_key)
@@ -195,8 +200,13 @@ Result<SecretBytes> AgeIdentity::Decrypt(ByteView input) const {
 }
 
 const AgeIdentity* OneTimeKey() {
-  static const std::optional<AgeIdentity> identity = GenerateIdentity();
+  const std::optional<AgeIdentity>& identity = ProcessIdentity();
   return identity ? &*identity : nullptr;
+}
+
+const AgeIdentity* RenewOneTimeKey() {
+  ProcessIdentity() = GenerateIdentity();
+  return OneTimeKey();
 }
 
 Result<SecretBytes> DecryptIfEncrypted(SecretBytes input) {

@@ -32,6 +32,8 @@ class AgeIdentity {
 // The key of this process. It is made at the first call, is never written anywhere, and is wiped
 // when the process exits. Null if no key can be made.
 const AgeIdentity* OneTimeKey();
+// Wipes that key and returns a new one. No other thread may be using the old one.
+const AgeIdentity* RenewOneTimeKey();
 
 // Returns input that is not encrypted as it is. Errors: those of AgeError.
 Result<SecretBytes> DecryptIfEncrypted(SecretBytes input);

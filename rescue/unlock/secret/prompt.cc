@@ -11,6 +11,7 @@
 #include "rescue/common/base/signals_wait.h"
 #include "rescue/common/base/text_encoding.h"
 #include "rescue/common/base/unique_fd.h"
+#include "rescue/unlock/secret/reminder.h"
 
 namespace rescue::secret {
 namespace {
@@ -283,6 +284,16 @@ std::optional<std::size_t> WaitForInput(const std::vector<int>& terminals, int t
   }
 }
 
+// Returns when a terminal has input, or when a signal ends the prompt.
+void RepeatUntilInput(const std::vector<int>& terminals, std::string_view question) {
+  const std::string text = fmt::format("{}\r\n{}", kAskForBrackets, question);
+  Reminder reminder;
+  while (!WaitForInput(terminals, kQuietMilliseconds) && !SignalsWait::AskToEnd()) {
+    if (!reminder.IsDue()) continue;
+    for (const int fd : terminals) Remind(fd, text);
+  }
+}
+
 // The answers on all terminals, until one of them is complete.
 class Answers {
  public:
@@ -423,6 +434,7 @@ Result<SecretBytes> AskOnTerminals(const std::vector<std::string>& devices,
   SecretBytes text;
   do {
     for (const int fd : terminals) Say(fd, question);
+    if (when_empty == WhenEmpty::kAskAgain) RepeatUntilInput(terminals, question);
     ASSIGN_OR_RETURN(text, Answers(terminals, form).Await());
   } while (text.empty() && when_empty == WhenEmpty::kAskAgain);
   for (const int fd : terminals)

@@ -23,7 +23,8 @@ enum class AnswerForm {
   kSecretLine,  // the same, but braces mean nothing: a PIN or a passphrase, which may be encrypted
 };
 
-// What Enter alone does. On a console that was attached late, it is how an operator gets a prompt.
+// What Enter alone does. kAskAgain is for consoles that may be attached late: until an answer
+// begins, the question is also repeated from time to time (reminder.h).
 enum class WhenEmpty { kFail, kAskAgain };
 
 inline constexpr int kQuietMilliseconds = 250;

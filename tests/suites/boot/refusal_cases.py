@@ -24,6 +24,8 @@ def a_wrong_secret_stays_on_the_screen(bench):
         reason = result_of(running, 4)
         check(not running.wait_off(STAYS_UP_SECONDS), "the machine went off before anybody could read the reason")
         check(running.is_running(), "QEMU says that the machine is not running")
+        # A console that connects late gets the result, too.
+        running.wait_for(rb"^RESULT exit=4 [\s\S]*Not rescued[\s\S]*^RESULT exit=4 .*\n\Z", BOOT_PATIENCE)
         # Wrapped lines are joined: the screen has 80 columns.
         screen = "".join(line.ljust(vm.SCREEN_COLUMNS) for line in running.screen())
     check(re.sub(r"\s+", "", f"RESULT exit=4 {reason}") in re.sub(r"\s+", "", screen), f"the screen does not show {reason!r}")

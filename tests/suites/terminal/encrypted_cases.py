@@ -108,7 +108,7 @@ def write_job(bench, **fields):
 
 
 def in_a_job(bench):
-    """Enter repeats the prompt for a console that was attached late, and three wrong secrets end the job."""
+    """The prompt is repeated for a console that was attached late, by itself and after Enter. Three wrong secrets end the job."""
     failed = subprocess.run([bench.program, "run", "--job", write_job(bench)], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                             text=True, env={**environment(""), "CREDENTIALS_DIRECTORY": bench.work}, check=False)
     check(failed.returncode == 4 and '"secret": {"from": "prompt"}' in failed.stdout, "the field is not named:\n" + failed.stdout)
@@ -117,7 +117,7 @@ def in_a_job(bench):
             subprocess.Popen([bench.program, "run", "--job", job, "--console", line.link], stdin=subprocess.DEVNULL,
                              stdout=subprocess.DEVNULL) as running:
         try:
-            at = line.wait(PROMPT)
+            at = line.wait(PROMPT, line.wait(PROMPT))
             armor = age.encrypt_as_shown(shown_on(line), bench.other_secret)
             for text, words in (("\r", "age -a"), (age.encrypt_for_an_earlier_boot(bench.other_secret), "earlier boot"),
                                 (armor, "attempt 2 of 3"), ("no secret\r", "attempt 3 of 3")):
