@@ -5,6 +5,7 @@
 
 #include "rescue/common/base/rescue_image.h"
 #include "rescue/unlock/secret/prompt.h"
+#include "tui/linux_console.h"
 #include "tui/terminfo.h"
 #include "tui/view.h"
 
@@ -82,11 +83,12 @@ bool Console::Open() {
   } else {
     keys.ReadPipe();
   }
+  if (options_.ours && options_.type == "linux") StyleLinuxConsole(out_.get());
   size_known_ = false;
   size_ = Size{};
   (void)CheckSize();
   const bool screen = is_terminal_ && CanMoveCursor(options_.type);
-  lines_ = options_.lines || !screen;
+  lines_ = options_.lines || !screen || carries_records_;
   Raw();
   AskSize();
   lines_by_size_ = !lines_ && !CanShowScreen();
@@ -104,6 +106,7 @@ void Console::HangUp() {
   pending_.clear();
   sent_ = 0;
   has_asked_ = false;
+  input = rpc::ConsoleInput();
   keys = KeyReader();
   asks_takeover = false;
   mirror_shown.clear();
@@ -140,11 +143,11 @@ void Console::Raw() {
   mode.c_lflag &= ~(secret::kAnyEcho | static_cast<tcflag_t>(ICANON | ISIG | IEXTEN));
   mode.c_cc[VMIN] = 1;
   mode.c_cc[VTIME] = 0;
+  mode.c_iflag &= ~static_cast<tcflag_t>(IXON);
   if (lines_) {
-    mode.c_iflag |= IXON;
+    if (allows_flow_control_) mode.c_iflag |= IXON;
     mode.c_oflag |= OPOST | ONLCR;
   } else {
-    mode.c_iflag &= ~static_cast<tcflag_t>(IXON);
     mode.c_oflag &= ~static_cast<tcflag_t>(OPOST);
   }
   (void)::tcsetattr(in_.get(), TCSANOW, &mode);
@@ -185,6 +188,18 @@ bool Console::CanShowScreen() const {
 
 void Console::FitFace() {
   if (lines_by_size_ && CanShowScreen()) SetLines(false);
+}
+
+void Console::CarryRecords(bool carries) {
+  if (std::exchange(carries_records_, carries) == carries) return;
+  SetLines(carries || options_.lines);
+  lines_by_size_ = false;
+  line_mode = LineMode();
+  AskSize();
+}
+
+void Console::AllowFlowControl() {
+  if (!std::exchange(allows_flow_control_, true)) Raw();
 }
 
 void Console::TryScreen() {
@@ -229,6 +244,36 @@ void Console::ShowView(const View& view, Model* in_charge, bool everything) {
     in_charge->body_rows = frame.body_rows;
   }
   Send(terminal_->Show(frame.cells, everything));
+}
+
+void Console::PrintMirror(const View& view) {
+  std::string text;
+  for (const auto& line : view.body) text += ToUtf8(ToCells(line.text)) + "\n";
+  for (const auto& line : view.notice) text += line.text + "\n";
+  text += view.question + " ";
+  if (text == mirror_shown) return;
+  mirror_shown = text;
+  Send("\n" + text);
+}
+
+bool Console::AgreesToTakeOver(Key key) {
+  // What is pasted takes nothing over.
+  if (key.kind == Key::Kind::kPasteBegin || key.kind == Key::Kind::kPasteEnd) {
+    pasting = key.kind == Key::Kind::kPasteBegin;
+    said_ = 0;
+    return false;
+  }
+  if (pasting) return false;
+  if (key.kind == Key::Kind::kEnter) mirror_shown.clear();
+  // In line mode an answer ends with its line, unless only the records keep the console there.
+  if (lines_ && (!carries_records_ || options_.lines)) {
+    if (key.kind == Key::Kind::kCharacter && said_ == 0) said_ = key.character;
+    if (key.kind != Key::Kind::kEnter) return false;
+    if (said_ != 0) key = Key{Key::Kind::kCharacter, std::exchange(said_, 0)};
+  }
+  const bool agrees = asks_takeover && key == Key{Key::Kind::kCharacter, U'y'};
+  asks_takeover = key.kind == Key::Kind::kEnter;
+  return agrees;
 }
 
 void Console::Send(std::string bytes) {

@@ -7,6 +7,7 @@
 #include "rescue/common/base/base.h"
 #include "rescue/common/base/secret_bytes.h"
 #include "rescue/common/base/unique_fd.h"
+#include "rescue/repair/rpc/shared_console.h"
 #include "tui/keyboard.h"
 #include "tui/line_mode.h"
 #include "tui/terminal.h"
@@ -19,8 +20,9 @@ struct ConsoleOptions {
   bool utf8 = false;        // known to be; a line that is asked for its size is asked for this, too
   bool ascii_only = false;  // we cannot write UTF-8, whatever the line takes
   bool colours = true;
-  bool lines = false;  // line mode was asked for
-  bool ours = false;   // no shell comes after us, so nothing is ever echoed there again
+  bool lines = false;      // line mode was asked for
+  bool ours = false;       // no shell comes after us, so nothing is ever echoed there again
+  bool is_shared = false;  // a JSON-RPC client may take it
 };
 
 class Console {
@@ -42,6 +44,9 @@ class Console {
   bool is_serial() const { return serial_; }
   // The terminal at its other end may be attached at any time, and then shows nothing.
   bool is_detachable() const { return !options_.path.empty() && options_.type != "linux"; }
+  // The machine's own screen and keyboard can neither copy nor paste.
+  bool has_clipboard() const { return options_.type != "linux"; }
+  bool is_shared() const { return options_.is_shared; }
   bool is_busy() const { return sent_ < pending_.size(); }
 
   // Opens the line, or opens it again after a hangup. False when it is not there.
@@ -67,21 +72,30 @@ class Console {
   bool CanShowScreen() const;
   // After a change of size: back to the screen when only its size was in the way.
   void FitFace();
+  // While it carries a client's records, the console is in line mode.
+  void CarryRecords(bool carries);
+  // Lets Ctrl-S stop the output in line mode. A shared console allows that only once a person has
+  // control, because noise would otherwise silence it for clients.
+  void AllowFlowControl();
 
   // `in_charge`: the model hears how much of the text is in sight.
   void ShowView(const View& view, Model* in_charge, bool everything);
+  // Prints what a read-only console shows in line mode, unless that was printed last.
+  void PrintMirror(const View& view);
   void Send(std::string bytes);
   // Sends what the line takes now. False when the line is gone.
   bool Flush();
 
   // What has been typed: in secret memory, because it may be one. Negative: the line is gone.
   ssize_t Read(SecretBytes& buffer) const;
+  // Takes a key of a read-only console. Returns true for Enter followed by y.
+  bool AgreesToTakeOver(Key key);
 
+  rpc::ConsoleInput input;  // of a shared console
   KeyReader keys;
   LineMode line_mode;
   bool asks_takeover = false;
   bool pasting = false;      // on one that watches
-  char32_t said = 0;         // the first character of its line
   std::string mirror_shown;  // last mirror text in line mode
 
  private:
@@ -95,6 +109,9 @@ class Console {
   bool serial_ = false;
   bool lines_ = false;
   bool lines_by_size_ = false;
+  bool carries_records_ = false;
+  bool allows_flow_control_ = !options_.is_shared;
+  char32_t said_ = 0;  // the first character of a read-only console's line
   std::optional<termios> original_;
   Size size_;
   bool size_known_ = false;

@@ -175,6 +175,13 @@ void KeyReader::Push(ByteView bytes, std::int64_t now) {
   read_at_ = now;
 }
 
+void KeyReader::Discard() {
+  Wipe(held_.Reveal().first(end_));
+  begin_ = end_ = typed_ = 0;
+  decoder_ = KeyDecoder();
+  paste_ = Paste::kNone;
+}
+
 std::size_t KeyReader::CountText(bool& pasted) const {
   std::size_t count = 0;
   int together = 0;  // in one line; a key that repeats itself counts once

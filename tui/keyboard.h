@@ -80,6 +80,8 @@ class KeyReader {
   // The next key that is certain.
   std::optional<Key> Next(std::int64_t now);
   bool HoldsBytes() const { return begin_ < end_; }
+  // Forgets everything that has not become a key yet.
+  void Discard();
   // When there is one although nothing more was read; 0: never.
   std::int64_t due() const;
 

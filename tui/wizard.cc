@@ -1,19 +1,16 @@
 #include "tui/wizard.h"
 
-#include <langinfo.h>
 #include <poll.h>
 #include <sys/signalfd.h>
 #include <unistd.h>
 
-#include <clocale>
 #include <csignal>
-#include <cstdio>
-#include <cstdlib>
 
-#include "rescue/common/base/signals_wait.h"
-#include "rescue/repair/report/answer.h"
-#include "tui/console.h"
+#include "tui/client_session.h"
 #include "tui/messages.h"
+#include "tui/screens.h"
+#include "tui/wizard_consoles.h"
+#include "tui/wizard_process.h"
 
 namespace rescue::tui {
 namespace {
@@ -26,6 +23,7 @@ constexpr std::int64_t kClockMilliseconds = 1000;
 // repeated, and a key that follows a pause redraws all of it.
 constexpr std::int64_t kRepeatMilliseconds = 5000;
 constexpr std::int64_t kPauseMilliseconds = 2000;
+constexpr std::int64_t kOfferMilliseconds = 1000;  // between two offers to a JSON-RPC client
 
 std::int64_t Now() {
   return std::chrono::duration_cast<std::chrono::milliseconds>(
@@ -33,62 +31,18 @@ std::int64_t Now() {
       .count();
 }
 
-std::string TypeOf(const std::string& console) {
-  if (console.empty()) {
-    const char* type = std::getenv("TERM");
-    return type == nullptr ? "" : type;
-  }
-  const std::string name = LastName(console);
-  const bool screen =
-      name.starts_with("tty") && name.size() > 3 && name[3] >= '0' && name[3] <= '9';
-  // What systemd takes for lines of which it knows nothing.
-  return screen ? "linux" : "vt220";
-}
-
-bool EncodesUtf8() { return std::string_view(::nl_langinfo(CODESET)) == "UTF-8"; }
-
-struct Encoding {
-  bool own_terminal = false;  // takes UTF-8, says the environment
-  bool possible = false;      // ncurses encodes by the locale; without one it writes blanks
-};
-
-Encoding FindEncoding() {
-  Encoding encoding;
-  (void)std::setlocale(LC_CTYPE, "");
-  encoding.own_terminal = EncodesUtf8();
-  for (const char* locale : {"C.UTF-8", "en_US.UTF-8"}) {
-    if (!encoding.possible && std::setlocale(LC_CTYPE, locale) != nullptr) {
-      encoding.possible = EncodesUtf8();
-    }
-  }
-  return encoding;
-}
-
 class Wizard {
  public:
   explicit Wizard(const WizardOptions& options)
       : engine_(options.live, options.journal_directory),
+        rpc_(options.rpc),
         ends_with_line_(options.consoles.size() <= 1 && !options.setup.appliance) {
     model_.setup = options.setup;
     model_.now = Now();
-    const Encoding encoding = FindEncoding();
-    const bool colours = !options.mono && std::getenv("NO_COLOR") == nullptr;
-    std::vector<std::string> paths = options.consoles;
-    if (paths.empty()) paths.emplace_back();
-    for (const auto& path : paths) {
-      ConsoleOptions console;
-      console.path = path;
-      console.type = TypeOf(path);
-      // The kernel's own screen is UTF-8; serial lines are asked.
-      console.utf8 = path.empty() ? encoding.own_terminal : console.type == "linux";
-      console.ascii_only = !encoding.possible;
-      console.colours = colours;
-      console.lines = options.interface == WizardOptions::Interface::kLines;
-      console.ours = options.setup.appliance;
+    for (ConsoleOptions& console : ConsolesFor(options)) {
       slots_.push_back({std::make_unique<Console>(std::move(console))});
     }
-    if (slots_.size() == 1) owner_ = 0;
-    BlockSignals();
+    if (slots_.size() == 1 && !slots_.front().console->is_shared()) owner_ = 0;
     if (options.setup.appliance) sources_.push_back(LogSource::Kernel());
   }
 
@@ -98,7 +52,7 @@ class Wizard {
     if (!any && !model_.setup.appliance) return static_cast<int>(ErrorKind::kUsage);
     UntilLeft();
     if (!model_.setup.appliance && model_.result_status && !slots_.front().console->in_lines()) {
-      SayWhatNext();
+      PrintNextSteps(model_);
     }
     (void)host::CarryOut(leave_->machine);
     return leave_->exit_code;
@@ -113,25 +67,13 @@ class Wizard {
     while (!leave_) {
       ShowAll();
       Wait();
+      if (client_) ServeClient();
     }
+    if (client_) client_->End();
     const std::string_view last_words =
         WordFor(leave_->machine, {"", "Powering off.", "Rebooting."});
     for (auto& slot : slots_) slot.console->Restore(last_words);
     engine_.Shutdown();
-  }
-
-  // The screens are gone now, and the steps after an apply are still to be done.
-  void SayWhatNext() const {
-    if (!model_.applied && !model_.undone) return;
-    report::NextCommands next;
-    if (const Place& place = model_.chosen().place; !place.is_disk()) {
-      next.undo = place.CommandFor("undo");
-      next.way = place.CommandFor("next");
-    }
-    const auto command = model_.undone ? session::Command::kUndo : session::Command::kApply;
-    for (const auto& line : report::ToText(report::Answer(command, model_.result, next))) {
-      (void)std::puts(line.c_str());
-    }
   }
 
   struct Slot {
@@ -139,6 +81,7 @@ class Wizard {
     std::int64_t shown_at = 0;
     std::int64_t reopen_at = 0;
     std::int64_t key_at = 0;
+    std::int64_t offer_at = 0;
     std::string title = {};   // of the view that it shows
     bool changed = true;      // it shows what is not true any more
     bool urgent = true;       // and somebody waits for it
@@ -153,25 +96,15 @@ class Wizard {
     }
   }
 
-  void BlockSignals() {
-    SignalsWait::UntilTheEnd();
-    sigset_t set;
-    sigemptyset(&set);
-    for (const int number : {SIGINT, SIGTERM, SIGHUP, SIGWINCH, SIGTSTP}) {
-      sigaddset(&set, number);
-    }
-    (void)::sigprocmask(SIG_BLOCK, &set, nullptr);
-    // Writing to a terminal that is not ours any more must not stop us.
-    (void)std::signal(SIGTTOU, SIG_IGN);
-    signals_ = UniqueFd(::signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK));
-  }
-
   bool InCharge(std::size_t number) const { return owner_ == number; }
 
-  // Until the first key, every console shows the wizard itself.
-  bool Watches(std::size_t number) const { return owner_ && !InCharge(number); }
+  // Until the first key or greeting, every console shows the wizard itself.
+  bool Watches(std::size_t number) const { return client_ || (owner_ && !InCharge(number)); }
 
-  std::string OwnerName() const { return owner_ ? slots_[*owner_].console->name() : ""; }
+  View ViewForWatcher(const Console& console) const {
+    if (!client_) return ShowMirror(model_, slots_[*owner_].console->name(), console.asks_takeover);
+    return client_->Show(console.asks_takeover, console.in_lines() && !console.asks_takeover);
+  }
 
   // ---- out ----
 
@@ -198,9 +131,9 @@ class Wizard {
     Slot& slot = slots_[number];
     Console& console = *slot.console;
     const bool everything = std::exchange(slot.everything, false);
+    if (!Watches(number)) model_.has_clipboard = console.has_clipboard();
     if (!console.in_lines()) {
-      const View view =
-          Watches(number) ? ShowMirror(model_, OwnerName(), console.asks_takeover) : Show(model_);
+      const View view = Watches(number) ? ViewForWatcher(console) : Show(model_);
       const bool is_new = std::exchange(slot.title, view.title) != view.title;
       console.ShowView(view, Watches(number) ? nullptr : &model_,
                        everything || (is_new && console.is_detachable()));
@@ -212,18 +145,8 @@ class Wizard {
       console.line_mode.SetScripted(console.is_pipe());
       console.Send(console.line_mode.Update(model_));
     } else {
-      PrintMirror(console);
+      console.PrintMirror(ViewForWatcher(console));
     }
-  }
-
-  void PrintMirror(Console& console) {
-    const View view = ShowMirror(model_, OwnerName(), console.asks_takeover);
-    std::string text;
-    for (const auto& line : view.body) text += line.text + "\n";
-    text += view.question + " ";
-    if (text == console.mirror_shown) return;
-    console.mirror_shown = text;
-    console.Send("\n" + text);
   }
 
   // ---- in ----
@@ -251,6 +174,7 @@ class Wizard {
     const auto add = [&](int fd, short events) { fds.push_back({fd, events, 0}); };
     add(signals_.get(), POLLIN);
     add(engine_.fd(), POLLIN);
+    add(client_ ? client_->fd() : -1, POLLIN);
     for (const auto& source : sources_) add(source.fd(), POLLIN);
     const std::size_t first = fds.size();
     for (const auto& slot : slots_) {
@@ -268,8 +192,9 @@ class Wizard {
     (void)::poll(fds.data(), fds.size(), 0);
     if (fds[0].revents != 0) HearSignals();
     if (fds[1].revents != 0) HearEngine();
+    if (fds[2].revents != 0) HearClientWork();
     for (std::size_t i = 0; i < sources_.size(); ++i) {
-      if (fds[2 + i].revents == 0) continue;
+      if (fds[3 + i].revents == 0) continue;
       sources_[i].Read(model_);
       if (model_.overlay == Overlay::kLog) Changed(false);
     }
@@ -288,8 +213,10 @@ class Wizard {
 
   void PassTime(std::int64_t before) {
     const bool waited = NextTick(model_) != 0;
-    if (model_.devices && model_.now / 1000 != before / 1000) LookForDevices();
-    Handle(Tick(model_));
+    if (!client_) {
+      if (model_.devices && model_.now / 1000 != before / 1000) LookForDevices();
+      Handle(Tick(model_));
+    }
     if (waited && NextTick(model_) == 0) Changed(true);
     // The end of the boot has a lower priority than we have, and a scan waits for it. On a slow
     // machine, drawing a clock would keep it from ever finishing.
@@ -298,6 +225,7 @@ class Wizard {
     for (std::size_t i = 0; i < slots_.size(); ++i) {
       Slot& slot = slots_[i];
       HearKeys(i);
+      if (slot.console->is_shared()) OfferToClients(slot);
       if (!slot.console->is_open()) {
         if (model_.now < slot.reopen_at) continue;
         slot.reopen_at = model_.now + kReopenMilliseconds;
@@ -331,7 +259,7 @@ class Wizard {
   void HearSignals() {
     signalfd_siginfo info{};
     while (::read(signals_.get(), &info, sizeof(info)) == sizeof(info)) {
-      if (info.ssi_signo == SIGINT) {
+      if (info.ssi_signo == SIGINT && !client_) {
         Handle(Do(model_, Action::kMenu));
         Changed(true);
       }
@@ -354,11 +282,15 @@ class Wizard {
       Changed(!std::holds_alternative<Progressed>(report));
       Handle(Hear(model_, std::move(report)));
     }
+    if (!model_.work.running) {
+      std::ranges::move(std::exchange(client_result_, {}), std::back_inserter(model_.notice));
+    }
     LeaveIfEnding();
   }
 
   void HangUp(Slot& slot) {
     slot.console->HangUp();
+    if (client_ && client_->IsOn(*slot.console)) client_->ConsoleHungUp();
     slot.reopen_at = model_.now + kReopenMilliseconds;
     if (!ends_with_line_) return;
     // Nobody can come back to a terminal of its own.
@@ -371,12 +303,12 @@ class Wizard {
     Console& console = *slot.console;
     const ssize_t got = console.Read(input_);
     if (got < 0) return HangUp(slot);
-    const ByteView bytes = ByteView(input_.Reveal()).first(static_cast<std::size_t>(got));
+    const auto bytes = input_.Reveal().first(static_cast<std::size_t>(got));
     if (InCharge(number)) BeginPauseAgain(model_);
-    console.keys.Push(bytes, model_.now);
+    console.keys.Push(console.is_shared() ? HearClient(number, bytes) : bytes, model_.now);
     HearKeys(number);
     // It may have been a secret.
-    Wipe(input_.Reveal().first(static_cast<std::size_t>(got)));
+    Wipe(bytes);
   }
 
   void HearKeys(std::size_t number) {
@@ -407,10 +339,7 @@ class Wizard {
       const bool is_text = key.kind == Key::Kind::kCharacter || key.kind == Key::Kind::kPasteBegin;
       GreetNewcomer(slot, /*asks_size=*/!is_text);
     }
-    if (!owner_) {
-      owner_ = number;
-      Changed(true);
-    }
+    if (!owner_ && !client_) GiveControl(number);
     if (!InCharge(number)) return HearWatcher(number, key);
     if (BelongsToRefused(model_, key)) return;
     if (console.in_lines()) {
@@ -439,36 +368,104 @@ class Wizard {
     Redraw(slot);
   }
 
-  // A key on a console that is not in charge; in line mode an answer ends with its line.
-  void HearWatcher(std::size_t number, Key key) {
+  void HearWatcher(std::size_t number, const Key& key) {
     Console& console = *slots_[number].console;
     Changed(true);
-    // What is pasted takes nothing over.
-    if (key.kind == Key::Kind::kPasteBegin || key.kind == Key::Kind::kPasteEnd) {
-      console.pasting = key.kind == Key::Kind::kPasteBegin;
-      console.said = 0;
-      return;
+    const bool agrees = console.AgreesToTakeOver(key);
+    if (client_ && client_->is_running()) {
+      console.asks_takeover = false;
+    } else if (agrees) {
+      TakeOver(number);
     }
-    if (console.pasting) return;
-    if (console.in_lines()) {
-      if (key.kind == Key::Kind::kCharacter && console.said == 0) console.said = key.character;
-      if (key.kind != Key::Kind::kEnter) return;
-      console.mirror_shown.clear();
-      if (console.said != 0) key = Key{Key::Kind::kCharacter, std::exchange(console.said, 0)};
-    }
-    const bool agrees = console.asks_takeover && key == Key{Key::Kind::kCharacter, U'y'};
-    console.asks_takeover = key.kind == Key::Kind::kEnter;
-    if (agrees) TakeOver(number);
   }
 
   void TakeOver(std::size_t number) {
     Log(model_, fmt::format("taken over by {}", slots_[number].console->name()));
-    slots_[*owner_].console->line_mode = LineMode();
+    if (client_) DismissClient();
+    if (owner_) slots_[*owner_].console->line_mode = LineMode();
     model_.shows_secret = false;
-    owner_ = number;
-    slots_[number].console->asks_takeover = false;
     slots_[number].console->line_mode = LineMode();
+    GiveControl(number);
+  }
+
+  void GiveControl(std::size_t number) {
+    owner_ = number;
+    slots_[number].console->AllowFlowControl();
     Changed(true);
+  }
+
+  // ---- a JSON-RPC client in place of a person ----
+
+  // The first scan ends only when the machine has been locked down, so a client waits for it too.
+  bool AcceptsClient() const { return !owner_ && !client_ && !model_.work.running; }
+
+  void OfferToClients(Slot& slot) {
+    Console& console = *slot.console;
+    console.input.Expire(model_.now);
+    const bool is_free = !owner_ && !client_;
+    // The bytes of a console that nobody reads must not pile up.
+    if (!console.is_open() || console.is_busy() || model_.now < slot.offer_at) return;
+    if (is_free && !AcceptsClient()) return;
+    slot.offer_at = model_.now + kOfferMilliseconds;
+    const bool is_served = client_ && client_->IsOn(console);
+    const auto state = is_served ? rpc::kConsoleServesCalls : rpc::kConsoleIsTaken;
+    console.Send(rpc::ConsoleOffer(is_free ? token_ : state));
+    if (!console.Flush()) HangUp(slot);
+  }
+
+  // Takes a client's greeting or records out of `bytes`, and returns those for the keyboard.
+  std::span<std::byte> HearClient(std::size_t number, std::span<std::byte> bytes) {
+    Console& console = *slots_[number].console;
+    rpc::ConsoleInput::Sorted sorted = console.input.Sort(bytes, model_.now);
+    if (sorted.greeting == token_ && AcceptsClient() && !console.keys.HoldsBytes()) {
+      Log(model_, fmt::format("taken over by a JSON-RPC client on {}", console.name()));
+      client_.emplace(console, *rpc_);
+    }
+    if (client_ && client_->IsOn(console) && !sorted.records.empty()) {
+      client_->Receive(std::move(sorted.records));
+    }
+    if (!sorted.is_noise || InCharge(number)) return bytes.first(sorted.keys);
+    console.keys.Discard();
+    console.pasting = false;
+    return {};
+  }
+
+  void HearClientWork() {
+    client_->Collect();
+    if (!client_->is_running()) Changed(true);
+  }
+
+  void ServeClient() {
+    if (client_->TakeChange()) Changed(false);
+    for (Slot& slot : slots_) {
+      // The question is asked again after each call, because its answer may be another one then.
+      if (client_->is_running()) slot.console->asks_takeover = false;
+      if (!client_->IsOn(*slot.console)) continue;
+      if (client_->Beat(model_.now)) {
+        slot.console->mirror_shown.clear();
+        Redraw(slot);
+      }
+      if (!client_->Send()) HangUp(slot);
+    }
+    const host::AtEnd wanted = client_->wanted_end();
+    if (leave_ || wanted != host::AtEnd::kWait) leave_ = Leave{wanted, client_->exit_code()};
+  }
+
+  // The wizard scans again, because the client may have changed a disk.
+  void DismissClient() {
+    client_->End();
+    client_result_ = client_->result();
+    for (const Line& line : client_result_) Log(model_, line.text);
+    for (const std::string& line : client_->summary()) Log(model_, line);
+    model_.is_tpm_spent = client_->has_used_tpm();
+    client_.reset();
+    // A recording of the console has the client's encrypted secret, which a person could paste.
+    model_.setup.key = secret::RenewOneTimeKey();
+    for (Slot& slot : slots_) {
+      slot.console->CarryRecords(false);
+      Redraw(slot);
+    }
+    Handle(StartOver(model_));
   }
 
   // ---- effects ----
@@ -491,12 +488,16 @@ class Wizard {
   }
 
   Engine engine_;
+  std::optional<rpc::Hooks> rpc_;
   bool ends_with_line_;
   Model model_;
   std::vector<Slot> slots_;
-  std::optional<std::size_t> owner_;
+  std::optional<std::size_t> owner_;     // the console of the person who has control
+  std::optional<ClientSession> client_;  // never together with an owner
+  rpc::ConsoleToken token_ = rpc::NewConsoleToken();
+  std::vector<Line> client_result_;  // shown when the scan after a takeover has finished
   std::vector<LogSource> sources_;
-  UniqueFd signals_;
+  UniqueFd signals_ = WatchWizardSignals();
   SecretBytes input_{4096};
   bool ending_ = false;
   std::optional<Leave> leave_;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "rescue/common/base/base.h"
+#include "rescue/repair/rpc/service.h"
 #include "tui/model.h"
 
 namespace rescue::tui {
@@ -16,6 +17,8 @@ struct WizardOptions {
   bool mono = false;
   std::string journal_directory;            // empty: beside the data directory
   const session::LiveNode* live = nullptr;  // without it, the wizard works only on disks
+  // If it is set, a JSON-RPC client can take a serial console until someone has pressed a key.
+  std::optional<rpc::Hooks> rpc;
 };
 
 // What the machine says beside the command line: the credentials etcd-rescue.master-secret and

@@ -43,12 +43,7 @@ Result<int> ServeOn(std::string device, const ServiceOptions& options, Console& 
   // The kernel must not write between our records. Its messages stay in its log.
   const tui::QuietKernel quiet(options.appliance);
   StageLines lines(console);
-  rpc::Hooks hooks;
-  hooks.job = MakeJobHooks(options, options.sources);
-  hooks.secret = [&](const unattended::Job& job) {
-    return SecretWithoutPrompt(job, options.sources);
-  };
-  hooks.appliance = options.appliance;
+  rpc::Hooks hooks = MakeRpcHooks(options);
   hooks.show_stage = [&](const session::StageTime& stage) { lines.Ended(stage); };
   hooks.show_line = [&](const std::string& line) { console.Line(line); };
   hooks.show_end = [&](const unattended::JobEnd& end) { ShowEnd(console, end, true); };
@@ -57,9 +52,19 @@ Result<int> ServeOn(std::string device, const ServiceOptions& options, Console& 
 
 }  // namespace
 
-int ServeRpc(ServiceOptions options, const std::string& port) {
-  GuardSecrets();
+rpc::Hooks MakeRpcHooks(ServiceOptions options) {
   options.sources.terminals.clear();  // no operator is there to type a secret or a PIN
+  rpc::Hooks hooks;
+  hooks.job = MakeJobHooks(options, options.sources);
+  hooks.secret = [sources = options.sources](const unattended::Job& job) {
+    return SecretWithoutPrompt(job, sources);
+  };
+  hooks.appliance = options.appliance;
+  return hooks;
+}
+
+int ServeRpc(const ServiceOptions& options, const std::string& port) {
+  GuardSecrets();
   Console console(STDERR_FILENO);
   const auto served = ServeOn(port, options, console);
   if (served) return *served;

@@ -3,7 +3,7 @@
 
 #include "rescue/live/local/directories.h"
 #include "rescue/live/local/this_node.h"
-#include "rescue/programs/shared/output.h"
+#include "rescue/programs/shared/serve_rpc.h"
 #include "rescue/programs/toolbox/words.h"
 
 namespace rescue::cli {
@@ -69,6 +69,10 @@ struct WizardCommand {
     if (!setup.appliance && setup.data_directories.empty() && setup.disks.empty()) {
       setup.data_directories = live::DirectoriesWithData();
       setup.found_here = !setup.data_directories.empty();
+    }
+    // A client could reach other disks than those that the wizard was limited to.
+    if (setup.appliance && setup.data_directories.empty() && setup.disks.empty()) {
+      wizard.rpc = MakeRpcHooks({.consoles = {}, .appliance = true, .live = wizard.live});
     }
     tui::CompleteFromMachine(wizard);
     return tui::RunWizard(wizard);

@@ -3,6 +3,7 @@
 #include "rescue/common/base/exception.h"
 #include "rescue/repair/report/disk.h"
 #include "rescue/repair/report/report.h"
+#include "rescue/repair/rpc/console_rights.h"
 #include "rescue/unlock/secret/age.h"
 
 namespace rescue::rpc {
@@ -134,11 +135,12 @@ void Service::HandleRecord(Record record) {
   auto work = Prepare(*call, is_retry);
   const Method* const known = FindMethod(method);
   const bool is_step = work && known != nullptr && known->is_step;
-  if (method == "run" || is_step) OpenJob();
+  if (method == "run" || is_step) OpenJob(method == "run" ? call->id : json());
   steps_ = steps_ || is_step;
   // What cannot be begun has its final record, too.
   if (method == "run" && !work) {
     const unattended::JobEnd end = Failed(work.error().error);
+    if (hooks_.shares_console) hooks_.show_end(end);
     Finish(end, ReportOf(end));
     return answer_and_remember(std::unexpected<RpcError>(work.error()));
   }
@@ -192,7 +194,8 @@ std::optional<Answer> Service::AnswerNow(const Call& call) {
   return std::nullopt;
 }
 
-void Service::OpenJob() {
+void Service::OpenJob(const json& call_id) {
+  job_call_ = call_id;
   if (!std::exchange(job_open_, true)) ++job_;
 }
 
@@ -227,6 +230,7 @@ json Service::State() const {
                 {"job_open", job_open_},
                 {"appliance", hooks_.appliance},
                 {"recipient", key == nullptr ? json() : json(key->recipient())}};
+  if (hooks_.shares_console) state["shared_console"] = true;
   if (!running_) return state;
   const auto since = std::chrono::steady_clock::now() - began_;
   state["method"] = method_;
@@ -257,8 +261,14 @@ Answer Service::Power(const json& params) {
                       "cannot power off or reboot: this machine is not running the rescue image",
                       "power off or reboot the machine manually"});
   }
+  const auto wanted =
+      action == "reboot" ? unattended::AtEnd::kReboot : unattended::AtEnd::kPowerOff;
+  if (hooks_.shares_console) {
+    const Status allowed = CheckConsoleRights(wanted);
+    if (!allowed) return Refuse(kInvalidParams, allowed.error());
+  }
   if (job_open_) EndSteps("the client requested a " + action.get<std::string>());
-  wanted_end_ = action == "reboot" ? unattended::AtEnd::kReboot : unattended::AtEnd::kPowerOff;
+  wanted_end_ = wanted;
   return json{{"action", action}};
 }
 
@@ -285,6 +295,10 @@ std::expected<Service::Work, RpcError> Service::Prepare(Call& call, bool is_retr
   call.params.emplace("version", 1);
   auto job = unattended::ReadJob(call.params, method->use);
   if (!job) return Refuse(kInvalidParams, job.error());
+  if (hooks_.shares_console) {
+    const Status allowed = CheckConsoleRights(*job);
+    if (!allowed) return Refuse(kInvalidParams, allowed.error());
+  }
   if (job->seal && call.method != "run")
     return BadParams("seal: only allowed with the JSON-RPC method run");
   if (call.secret) {
@@ -407,6 +421,7 @@ void Service::HasEnded() {
   answer_ = AnswerRecord(id_, result_);
   if (!id_.is_null() && is_awaited_) outbox_.Put(answer_, Outbox::Kind::kAnswer);
   if (!end_) {
+    if (IsExecutedOnce(method_)) hooks_.show_change(method_, result_);
     // Nobody may come to end it.
     if (steps_ && phase_ == Phase::kCancelled) EndSteps("");
     return;
@@ -426,6 +441,11 @@ void Service::Finish(const unattended::JobEnd& end, json report) {
             {"warnings", end.warnings},
             {"refuses_writes", end.refuses_writes},
             {"report", std::move(report)}};
+  if (!job_call_.is_null()) final_["call"] = job_call_;
+  // No other console shows the next steps to the client's operator.
+  if (hooks_.shares_console && end.status && end.outcome.plan) {
+    final_["summary"] = unattended::SummaryLines(end);
+  }
   if (!end.status) {
     final_["error"] = ErrorData(end.status.error());
     final_["error"]["message"] = end.status.error().message;

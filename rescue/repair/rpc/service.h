@@ -30,10 +30,15 @@ struct Hooks {
   std::function<Result<std::vector<disk::FoundDisk>>()> find = [] { return session::FindDisks(); };
   // The machine is there for this only, and may be powered off.
   bool appliance = false;
+  // The line is the wizard's console, where a client has only a person's rights (console_rights.h).
+  bool shares_console = false;
   // For people, on other consoles: a stage, a line.
   std::function<void(const session::StageTime&)> show_stage = [](const session::StageTime&) {};
   std::function<void(const std::string&)> show_line = [](const std::string&) {};
   std::function<void(const unattended::JobEnd&)> show_end = [](const unattended::JobEnd&) {};
+  // The end of a call that writes but is no job, such as undo.
+  std::function<void(const std::string& method, const Answer&)> show_change = [](const std::string&,
+                                                                                 const Answer&) {};
 };
 
 class Service {
@@ -76,7 +81,7 @@ class Service {
   Status NotCancelled(Status status) const;
   void Show(const session::Event& event);
   void HasEnded();
-  void OpenJob();
+  void OpenJob(const nlohmann::json& call_id = nullptr);
   void Finish(const unattended::JobEnd& end, nlohmann::json report);
   // Version 1: a job of several calls.
   Answer Seal(const nlohmann::json& params);
@@ -87,6 +92,7 @@ class Service {
   Hooks hooks_;
   Outbox outbox_;
   unsigned job_ = 0;                // number of the last one
+  nlohmann::json job_call_;         // the id of the call that began it
   bool job_open_ = false;           // it has no final record yet
   bool steps_ = false;              // it is one of version 1
   nlohmann::json final_ = nullptr;  // its final record

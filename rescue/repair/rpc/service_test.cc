@@ -576,5 +576,32 @@ TEST_CASE("ProgressGivesWayOnASlowLine") {
   CHECK(sent == std::vector<std::string>{"first", "20", "xxxxx"});
 }
 
+TEST_CASE("OnTheWizardsConsoleAClientHasOnlyThePersonsRights") {
+  const json allowed = {{"consent", {{"luks-uuid", kUuid}}}};
+  for (const json& more : json::parse(R"([
+         {"journal": "/run/j"}, {"data-dir": "etc"}, {"wal-dir": "etc"}, {"profile": "luks2"},
+         {"disk": {"path": "/dev/null"}}, {"report": {"disk": {"path": "/dev/null"}}},
+         {"at-end": "reboot"}, {"at-failure": "reboot"}, {"accept-header": []},
+         {"seal": {"to": "esp"}}, {"seal": {"to": "nv", "any-system": true}}])")) {
+    Fake fake;
+    Hooks hooks = fake.MakeHooks();
+    hooks.shares_console = hooks.appliance = true;
+    Service service(std::move(hooks));
+    json job = more.contains("seal") ? json::object() : allowed;
+    job.update(more);
+    if (job.contains("accept-header")) job["accept-header"] += disk::AcceptableCodes().front();
+    CAPTURE(job.dump());
+    Call(service, 1, "run", job);
+    CHECK(Sent(service).back()["error"]["data"]["code"] == "not-on-this-console");
+    Call(service, 2, "power", {{"action", "reboot"}});
+    CHECK(Sent(service).back()["error"]["data"]["code"] == "not-on-this-console");
+    CHECK(service.wanted_end() == unattended::AtEnd::kWait);
+    CHECK(fake.asked.empty());
+    Call(service, 3, "inspect", allowed);
+    Wait(service);
+    CHECK(fake.asked.size() == 1);
+  }
+}
+
 }  // namespace
 }  // namespace rescue::rpc

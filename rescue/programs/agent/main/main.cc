@@ -10,11 +10,12 @@
 namespace rescue::agent {
 namespace {
 
-int ShowWizard(const Arguments& arguments, bool is_in_image) {
+int ShowWizard(const Arguments& arguments, const cli::ServiceOptions& service) {
   cli::GuardSecrets();
   tui::WizardOptions options;
   options.consoles = arguments.consoles;
-  options.setup.appliance = is_in_image;
+  options.rpc = cli::MakeRpcHooks(service);
+  options.setup.appliance = service.appliance;
   options.setup.after = arguments.after;
   tui::CompleteFromMachine(options);
   return tui::RunWizard(options);
@@ -30,7 +31,7 @@ int Run(const Arguments& arguments) {
   const cli::ServiceOptions service = {.consoles = arguments.consoles, .appliance = is_in_image};
   switch (arguments.verb) {
     case Verb::kWizard:
-      return ShowWizard(arguments, is_in_image);
+      return ShowWizard(arguments, service);
     case Verb::kRun:
       return cli::RunJobFile(
           {.service = service, .files = arguments.jobs, .wait_for_disk = arguments.wait_for_disk});
