@@ -5,11 +5,9 @@ memory after power-off, and real etcd judges the disk."""
 import base64
 import contextlib
 import re
-import select
-import socket
-import threading
 
 from etcdlab import age, check
+from etcdlab.ssh_console import SshConsole
 
 import disaster
 import memory
@@ -18,9 +16,18 @@ from cases import BOOT_PATIENCE, OFF_PATIENCE
 from rescue_cases import PROMPT
 from rpc import client, ended
 from scene_cases import luks_uuid, prepare, read_data_directory
-from wizard_cases import SerialLine, from_situation_to_done
+from wizard_cases import FIRST_SCREEN, SerialLine, from_situation_to_done
 
 import wizard_scenes  # wizard_cases has put its directory on the path
+
+
+def check_holds_no_secret(record, needles):
+    # A JSON-RPC call has its secret in base64, and a paste may have line breaks anywhere.
+    calls = b"".join(base64.b64decode(value) for value in re.findall(rb'"secret":"([^"]+)"', record))
+    check(b"BEGIN AGE ENCRYPTED FILE" in record + calls, "the input was not recorded")
+    check(memory.PRIVATE_KEY in needles.all, "the private key was not searched for")
+    seen = needles.within(record + calls + b"".join(record.split()))
+    check(not seen, f"the line has carried: {seen}")
 
 
 class Rescue:
@@ -52,12 +59,7 @@ class Rescue:
     def judge(self):
         with open(self.bench.path("console.log"), "rb") as file:
             record = b"".join(self.crossed) + file.read()
-        # A JSON-RPC call has its secret in base64, and a paste may have line breaks anywhere.
-        calls = b"".join(base64.b64decode(value) for value in re.findall(rb'"secret":"([^"]+)"', record))
-        check(b"BEGIN AGE ENCRYPTED FILE" in record + calls, "the input was not recorded")
-        check(memory.PRIVATE_KEY in self.needles.all, "the private key was not searched for")
-        seen = self.needles.within(record + calls + b"".join(record.split()))
-        check(not seen, f"the line has carried: {seen}")
+        check_holds_no_secret(record, self.needles)
         directory = read_data_directory(self.bench, self.secret, "newer")
         missing = wizard_scenes.count_missing(self.data, ["newer"], {"newer": directory})
         check(missing == 0, f"etcd lacks {missing} acknowledged writes")
@@ -81,11 +83,11 @@ def in_the_wizard(bench):
 
 
 def at_a_jobs_prompt(bench):
-    """The first secret is a wrong one."""
+    """The prompt is repeated for a console that connects late. The first secret is a wrong one."""
     rescue = Rescue(bench)
     disaster.new_secret(bench.path("wrong.json"))
     with rescue.booted(credentials={vm.JOB_CREDENTIAL: bench.job(consent=rescue.consent, secret={"from": "prompt"})}) as running:
-        running.wait_for(PROMPT, BOOT_PATIENCE)
+        running.wait_for(PROMPT + rb"[\s\S]*" + PROMPT, BOOT_PATIENCE)
         shown = running.console.decode(errors="replace")
         rescue.needles.add_private_key(running, bench, age.RECIPIENT.search(shown)[0])
         running.type(age.encrypt_as_shown(shown, bench.path("wrong.json")).encode())
@@ -95,38 +97,29 @@ def at_a_jobs_prompt(bench):
     return rescue.judge()
 
 
-@contextlib.contextmanager
-def recording_relay(address, port, record):
-    """Passes one client at `address` on to the machine's port, and appends the bytes of both directions to `record`."""
-    def relay():
-        with listener.accept()[0] as near, socket.socket(socket.AF_UNIX) as far:
-            far.connect(port)
-            while True:
-                source = select.select([near, far], [], [])[0][0]
-                try:
-                    data = source.recv(65536)
-                    (far if source is near else near).sendall(data)
-                except ConnectionError:
-                    return
-                if not data:
-                    return
-                record.append(data)
-
-    with socket.socket(socket.AF_UNIX) as listener:
-        listener.bind(address)
-        listener.listen()
-        threading.Thread(target=relay, daemon=True).start()
-        yield address
-
-
-def by_json_rpc(bench):
-    rescue = Rescue(bench)
-    with rescue.booted(rpc=True) as running:
-        port = running.socket("rpc")
-        rescue.needles.add_private_key(running, bench, ended(running, client(port, "call", "status"), 0)["recipient"])
-        with recording_relay(port + ".relay", port, rescue.crossed) as address:
-            ended(running, client(address, "job", bench.job(consent=rescue.consent), "--secret", rescue.secret, "--power-off"), 0, "rescued")
-    return rescue.judge()
+def by_the_client_through_ssh(bench):
+    """The released raw image, with one serial port and no credential. The client is there before the firmware, its connection is cut
+    during apply, and a node boots from the result."""
+    image, secret, uuid = bench.state_disk()
+    needles = memory.Needles(bench, image, secret, uuid)
+    with vm.Vm(bench.machine(disks=[image], stay=True)) as running, SshConsole(bench.path("ssh"), running.type) as ssh:
+        running.tap = ssh.from_machine
+        ssh.cut_after("received", b'"stage":"apply","state":"started"')
+        child = client(ssh.address(), "job", bench.job(consent={"luks-uuid": uuid}), "--secret", secret, "--power-off")
+        while not ssh.cuts and child.poll() is None:
+            running.read(0.2)
+        if ssh.cuts:
+            needles.add_private_key(running, bench, age.RECIPIENT.search(ssh.received.decode(errors="replace"))[0])
+        final = ended(running, child, 0, "starting ssh again", "safe to boot: yes")
+        check((ssh.cuts, ssh.connections, final["job"]) == (1, 2, 1), f"{ssh.cuts} cuts, {ssh.connections} connections, {final['job']} jobs")
+        check(running.wait_shut_down(OFF_PATIENCE), "the machine did not shut down")
+        left = needles.within(memory.memory_of(running, bench))
+    check(not left, f"memory still holds, after power-off: {left}")
+    check(FIRST_SCREEN.encode() in ssh.received_before_input, "the client has sent something before the wizard ran")
+    record = ssh.sent.replace(b"\x1f\n", b"") + ssh.received
+    check_holds_no_secret(record, needles)
+    return f"{len(record)} bytes crossed without a secret or key; {bench.boot_node(image, secret)}"
 
 
-GROUPS = [{"encrypted-in-the-wizard": in_the_wizard, "encrypted-at-a-jobs-prompt": at_a_jobs_prompt, "encrypted-by-json-rpc": by_json_rpc}]
+GROUPS = [{"encrypted-in-the-wizard": in_the_wizard, "encrypted-at-a-jobs-prompt": at_a_jobs_prompt},
+          {"rescue-through-ssh": by_the_client_through_ssh}]

@@ -10,6 +10,7 @@ import time
 
 import bench as disk_bench
 import better_copy_cases
+import client_cases
 import command_cases
 import compact_cases
 import encrypted_cases
@@ -563,6 +564,7 @@ ALL = {
     "lost-line-keeps-the-session": a_lost_line_keeps_the_session,
     "repaint-is-small": a_repaint_is_small,
     "keys-work-during-a-task": keys_work_during_a_task,
+    **client_cases.ALL,
     **command_cases.ALL,
     **compact_cases.ALL,
     **encrypted_cases.ALL,

@@ -1,0 +1,170 @@
+"""rescue-client and people on the wizard's serial console, through the real ssh. The wizard sees no disk here, so each job ends
+with exit code 3; boot/rescue-through-ssh rescues one."""
+
+import contextlib
+import json
+import os
+import random
+import re
+import subprocess
+import sys
+import threading
+import tty
+
+from etcdlab import age
+from etcdlab.ssh_console import PORT, SshConsole
+from etcdlab.tier import REPOSITORY
+from etcdlab.waiting import wait_until
+from terminals import PATIENCE, Pty, check, environment
+
+CLIENT = [sys.executable, os.path.join(REPOSITORY, "image/rescue-client"), "--timeout", str(PATIENCE)]
+WITHOUT_DISKS = ["unshare", "--mount", "sh", "-c", 'mount -t tmpfs none /sys/class/block && mount -t tmpfs none /sys/block && exec "$@"', "sh"]
+OFFER = re.compile(rb"\x02[\x06\x1f]{24}")
+NO_DISK = 3
+
+
+class Machine:
+    """The wizard on a screen and on a serial line, which is behind sshd."""
+
+    def __init__(self, bench, *words, is_cooked=False):
+        self.bench, self.words, self.wizard = bench, words, None
+        self.ends = contextlib.ExitStack()
+        self.serial, self.screen = (self.ends.enter_context(Pty(link=bench.path(name))) for name in ("ttyS0", "tty1"))
+        tty.setraw(self.serial.follower)
+        self.ssh = self.ends.enter_context(SshConsole(bench.path("ssh"), self.serial.send, is_cooked))
+        self.is_over = threading.Event()
+        self.reader = threading.Thread(target=self._read_lines)
+
+    def _read_lines(self):
+        while not self.is_over.is_set():
+            self.screen.read(0)
+            if data := self.serial.read(0.05):
+                self.ssh.from_machine(data)
+
+    def __enter__(self):
+        self.reader.start()
+        self.start()
+        return self
+
+    def __exit__(self, *_):
+        self.stop()
+        self.is_over.set()
+        self.reader.join()
+        self.ends.close()
+
+    def start(self):
+        command = self.bench.wizard("--appliance", "--console", self.serial.link, "--console", self.screen.link, *self.words)
+        self.wizard = subprocess.Popen(WITHOUT_DISKS + command, stdin=subprocess.DEVNULL, env=environment("linux"))
+
+    def stop(self):
+        self.wizard.terminate()
+        self.wizard.wait()
+
+    def wait(self, line, text, since=None):
+        """For the picture of that line, or for its output since a position."""
+        def has_text():
+            return text in line.picture.text() if since is None else text.encode() in line.record[since:]
+        wait_until(f"{text!r} on {os.path.basename(line.link)}", has_text, PATIENCE)
+
+    def wait_for_offers(self, count):
+        since = len(self.serial.record)
+        wait_until("the wizard's offers", lambda: len(OFFER.findall(self.serial.record[since:])) >= count, PATIENCE)
+
+    def start_client(self, *words, address=None, **options):
+        return subprocess.Popen([*CLIENT, "--json", address or self.ssh.address(), *words], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                                stderr=subprocess.PIPE, text=True, start_new_session=True, **options)
+
+    def client(self, status, text, *words, **options):
+        return ended(self.start_client(*words, **options), status, text)
+
+    def job(self, **fields):
+        with open(self.bench.path("job.json"), "w") as file:
+            json.dump({"version": 1, "disk": {"label": "nowhere"}, "consent": {"luks-uuid": "00000000-0000-4000-8000-000000000000"}, **fields}, file)
+        return "job", self.bench.path("job.json"), "--secret", self.bench.other_secret
+
+
+def ended(child, status, text):
+    out, err = child.communicate()
+    check(child.returncode == status and text in err + out, f"expected exit {status} and {text!r}, but got {child.returncode}:\n{err}{out}")
+    return json.loads(out) if out else None
+
+
+def survives_dropped_connections(bench):
+    """After noise, through a terminal with echo and a line limit. Each job runs once, wherever the connection is cut."""
+    with Machine(bench, is_cooked=True) as machine:
+        machine.wait_for_offers(1)
+        for noise in (b"\0", b"\x1b[24;80R", b"\x1f\x1e\x1e\x1f\n", random.Random(1).randbytes(200)):
+            machine.serial.send(noise)
+            machine.wait_for_offers(1)
+        job = machine.job(**{"$schema": "x" * 6000 + "~."})
+        for number, (direction, text) in enumerate((("sent", b'"method":"run"'), ("received", b'"method":"progress"')), 1):
+            machine.ssh.cut_after(direction, text)
+            final = machine.client(NO_DISK, "starting ssh again", *job)
+            check(final["job"] == machine.ssh.cuts == number, f"job {final['job']} has ended after {machine.ssh.cuts} cuts")
+        check(not re.search(rb"[^\x1e\x1f\n -}]", machine.ssh.sent), "the client sent a byte that may be an escape character")
+
+        # A person is told on both consoles, and gets the wizard back with another one-time key.
+        machine.wait(machine.screen, "ended with exit code 3")
+        machine.wait(machine.serial, "A program has control", since=len(machine.serial.record))
+        at = len(machine.serial.record)
+        machine.serial.send("\r")
+        machine.wait(machine.serial, "Type y for yes", since=at)
+        machine.serial.send("y")
+        machine.wait(machine.screen, "in use on ttyS0")
+        machine.wait(machine.serial, "step 1 of")
+        machine.wait(machine.serial, "ended with exit code 3")
+        machine.client(7, "a person has pressed a key", "watch")
+    return "two jobs with a cut each; then a person took over"
+
+
+def refuses_what_is_unsafe(bench):
+    """In line mode: a secret without age, more rights than a person has, and a job whose machine was restarted."""
+    with Machine(bench, "--ui", "line") as machine:
+        os.mkdir(bench.path("no-age"))
+        os.symlink("/usr/bin/ssh", bench.path("no-age/ssh"))
+        machine.client(2, "refusing to send the secret", *machine.job(), env={"PATH": bench.path("no-age")})
+        check(not machine.ssh.sent, "the client has taken a console that it cannot use")
+        machine.client(2, "not-on-this-console", *machine.job(journal="/run"))
+
+        ssh = machine.ssh
+        ssh.cut_after("sent", b'"method":"run"', stays_down=True)
+        child = machine.start_client(*machine.job())
+        wait_until("the cut", lambda: ssh.cuts, PATIENCE)
+        machine.stop()
+        sent, connections, ssh.replay = ssh.sent, ssh.connections, ssh.received
+        ssh.is_up.set()
+        wait_until("the next connection", lambda: ssh.connections > connections, PATIENCE)
+        machine.start()
+        ended(child, 11, "was restarted")
+        check(ssh.sent == sent, "the client sent something to the restarted machine")
+
+        machine.screen.send("x")
+        machine.wait(machine.serial, "in use on tty1")
+        machine.client(7, "a person has pressed a key", "call", "status")
+    return "three refusals, and nothing was sent after a restart"
+
+
+def passes_on_what_ssh_says(bench):
+    """A command that fails at once is not repeated, and the user answers the questions about a host key and a passphrase."""
+    with Machine(bench) as machine:
+        ssh = machine.ssh
+        machine.client(12, "Connection refused", "watch", address=ssh.address(port=PORT + 1))
+        os.remove(ssh.path("known"))
+        machine.client(12, "no terminal to answer it on", "watch")
+        subprocess.run(["ssh-keygen", "-q", "-p", "-a", "1", "-P", "", "-N", "correct-horse", "-f", ssh.path("user")],
+                       stdout=subprocess.DEVNULL, check=True)
+        with Pty([*CLIENT, ssh.address(), "call", "status"], environment=environment("vt220")) as user:
+            user.wait("(yes/no", user.wait("fingerprint is"))
+            user.send("yes\r")
+            user.wait("Enter passphrase")
+            user.send("correct-horse\r")
+            check(user.ended() == 0 and age.RECIPIENT.search(user.record.decode()), user.record.decode())
+        check(b"correct-horse" not in user.record + ssh.sent, "the passphrase was shown, or sent to the machine")
+    return "exit code 12 twice, and two questions answered"
+
+
+ALL = {
+    "client-survives-dropped-connections": survives_dropped_connections,
+    "client-refuses-what-is-unsafe": refuses_what_is_unsafe,
+    "client-passes-on-what-ssh-says": passes_on_what_ssh_says,
+}
