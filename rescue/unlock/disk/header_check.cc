@@ -14,6 +14,8 @@ using Sizes = std::vector<std::uint64_t>;  // bytes
 
 constexpr std::uint64_t kIntegrityKeySize = 32;  // bytes, HMAC-SHA256
 constexpr std::uint64_t kStripes = 4000;
+// LUKS1 cuts the digest of every hash to this many bytes, and `cryptsetup convert` keeps it.
+constexpr std::size_t kLuks1DigestSize = 20;
 
 struct Cipher {
   std::string_view name;
@@ -35,16 +37,17 @@ const Rules& RulesOf(Profile profile) {
   static const Rules kStrict = {
       {{"aes-xts-plain64", {64}}}, {4096}, {"argon2id"}, {"sha256"}, {}, false};
   // The image has the kernel's modules for these and no more. Flags: those that change how fast a
-  // mapping works or pass discards on, never what is read or written ("no-journal" would).
+  // mapping works or pass discards on, never what is read or written ("no-journal" would). SHA-1
+  // was LUKS1's default, and stays in a converted header; LUKS needs no collision resistance.
   static const Rules kOther = {{{"aes-xts-plain64", {64, 32}},
                                 {"aes-cbc-essiv:sha256", {32, 16}},
                                 {"xchacha12,aes-adiantum-plain64", {32}},
                                 {"xchacha20,aes-adiantum-plain64", {32}}},
                                {4096, 512, 1024, 2048},
                                {"argon2id", "argon2i", "pbkdf2"},
-                               {"sha256", "sha512"},
+                               {"sha256", "sha512", "sha1"},
                                {"allow-discards", "same-cpu-crypt", "submit-from-crypt-cpus",
-                                "no-read-workqueue", "no-write-workqueue"},
+                                "no-read-workqueue", "no-write-workqueue", "high_priority"},
                                true};
   return profile == Profile::kConstellation ? kStrict : kOther;
 }
@@ -117,18 +120,31 @@ class Checker {
     return {};
   }
 
+  // A value outside the allow-list. Other nodes than Constellation's may have chosen it, such as the
+  // cipher Serpent, so their header is not called corrupt.
+  Status RefuseSetting(Reason reason, std::string_view what) const {
+    auto refusal = Refusal(reason, what);
+    if (policy_.profile == Profile::kConstellation) return refusal;
+    refusal.error().hint = Offer(
+        "etcd-rescue does not support this setting. If the disk was formatted with it, run "
+        "cryptsetup open DEVICE etcd on a Linux machine[, then use <--disk> /dev/mapper/etcd]. "
+        "Otherwise, restore a header backup on a copy of the disk: cryptsetup luksHeaderRestore "
+        "DEVICE --header-backup-file BACKUP");
+    return refusal;
+  }
+
   Status WantText(Reason code, std::string_view object, std::string_view field,
                   std::string_view actual, const Texts& allowed) {
     if (compat::Contains(allowed, actual)) return {};
-    return Refuse(code, fmt::format("{} has {} \"{}\", expected \"{}\"", object, field,
-                                    Printable(actual, 60), fmt::join(allowed, "\" or \"")));
+    return RefuseSetting(code, fmt::format("{} has {} \"{}\", expected \"{}\"", object, field,
+                                           Printable(actual, 60), fmt::join(allowed, "\" or \"")));
   }
 
   Status WantNumber(Reason code, std::string_view object, std::string_view field,
                     std::uint64_t actual, const Sizes& allowed) {
     if (compat::Contains(allowed, actual)) return {};
-    return Refuse(code, fmt::format("{} has {} {}, expected {}", object, field, actual,
-                                    fmt::join(allowed, " or ")));
+    return RefuseSetting(code, fmt::format("{} has {} {}, expected {}", object, field, actual,
+                                           fmt::join(allowed, " or ")));
   }
 
   // First of all, so that the attack is called by its name (CVE-2025-59054, CVE-2025-58356):
@@ -161,8 +177,8 @@ class Checker {
     }
     for (const std::string& flag : header_.config_flags) {
       if (compat::Contains(rules_.flags, flag)) continue;
-      return Refusal("foreign-flag",
-                     fmt::format("it sets the activation flag \"{}\"", Printable(flag, 60)));
+      return RefuseSetting("foreign-flag",
+                           fmt::format("it sets the activation flag \"{}\"", Printable(flag, 60)));
     }
     for (const std::string& field : header_.foreign_fields) {
       // cryptsetup config --priority writes it, and it steers only the order of trying.
@@ -289,7 +305,7 @@ class Checker {
     RETURN_IF_ERROR(
         WantText(kCode, name, "journal integrity", segment.journal_integrity, {journal}));
     if (!segment.integrity.empty() && segment.cipher != "aes-xts-plain64") {
-      return Refusal(
+      return RefuseSetting(
           kCode, fmt::format("{} uses integrity protection with the unsupported cipher {}", name,
                              segment.cipher));
     }
@@ -330,8 +346,11 @@ class Checker {
     RETURN_IF_ERROR(WantText("foreign-digest", name, "type", digest.type, {"pbkdf2"}));
     RETURN_IF_ERROR(WantText("foreign-digest", name, "hash", digest.hash, rules_.hashes));
     const auto value = ParseBase64(digest.digest);
-    const std::size_t size = digest.hash == "sha512" ? 64 : 32;
-    if (!IsSalt(digest.salt) || !value || value->size() != size) {
+    const std::size_t size = value ? value->size() : 0;
+    const bool is_whole =
+        (digest.hash == "sha256" && size == 32) || (digest.hash == "sha512" && size == 64);
+    const bool is_converted = policy_.profile == Profile::kLuks2 && size == kLuks1DigestSize;
+    if (!IsSalt(digest.salt) || !(is_whole || is_converted)) {
       return Refusal("foreign-digest",
                      fmt::format("{} has a missing or invalid salt or hash value", name));
     }

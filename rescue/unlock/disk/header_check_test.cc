@@ -2,6 +2,7 @@
 #include <catch2/matchers/catch_matchers_string.hpp>
 #include <nlohmann/json.hpp>
 
+#include "rescue/common/base/text_encoding.h"
 #include "rescue/unlock/disk/header_testing.h"
 #include "rescue/unlock/disk/luks2.h"
 
@@ -127,6 +128,7 @@ TEST_CASE("TheAllowListRefusesWhatNoNodeWrites") {
       {"/segments", Json::object(), "several-segments"},
       {"/digests/0/type", "none", "foreign-digest"},
       {"/digests/0/hash", "sha1", "foreign-digest"},
+      {"/digests/0/digest", ToBase64(Bytes(20)), "foreign-digest"},
       {"/digests/0/digest", "", "foreign-digest"},
       {"/digests/0/salt", "", "foreign-digest"},
       {"/digests/0/iterations", 0, "kdf-cost"},
@@ -273,6 +275,10 @@ TEST_CASE("TheProfileForOtherNodesTakesTheSafeList") {
       {"/keyslots/0/priority", 2, ""},
       {"/keyslots/0/priority", 3, "foreign-keyslot"},
       {"/config/flags", {"allow-discards", "no-read-workqueue"}, ""},
+      {"/config/flags", {"high_priority"}, ""},
+      {"/digests/0/digest", ToBase64(Bytes(20)), ""},
+      {"/digests/0/digest", ToBase64(Bytes(19)), "foreign-digest"},
+      {"/keyslots/0/af/hash", "sha1", ""},
       {"/config/flags", {"no-journal"}, "foreign-flag"},
       {"/config/requirements", {{"mandatory", {"online-reencrypt-v2"}}}, "foreign-requirement"},
       {"/segments/0/flags", {"backup-final"}, "foreign-segment"},

@@ -7,11 +7,12 @@
 namespace rescue::disk {
 namespace {
 
-// Parameters of the integrity target that say how fast it works, not what it means (Linux,
-// Documentation/admin-guide/device-mapper/dm-integrity.rst).
-constexpr std::array<std::string_view, 7> kHarmless = {
+// Parameters that say how fast a target works, not what it means (Linux,
+// Documentation/admin-guide/device-mapper/). The last is dm-crypt's; only recent versions of
+// libcryptsetup and Linux take it from the header.
+constexpr std::array<std::string_view, 8> kHarmless = {
     "journal_sectors", "interleave_sectors", "buffer_sectors", "journal_watermark",
-    "commit_time",     "fix_padding",        "fix_hmac"};
+    "commit_time",     "fix_padding",        "fix_hmac",       "high_priority"};
 
 std::unexpected<Error> Mismatch(std::string_view what, std::string_view actual,
                                 std::string_view expected) {
@@ -71,7 +72,7 @@ Status CheckTables(const Header& header, const ExpectedMapping& expected, const 
   // others through.
   for (std::string flag : header.config_flags) {
     std::ranges::replace(flag, '-', '_');
-    options.insert(std::move(flag));
+    if (!compat::Contains(kHarmless, flag)) options.insert(std::move(flag));
   }
   // The kernel does not name its default.
   std::string block_size;
