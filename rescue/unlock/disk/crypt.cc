@@ -9,8 +9,10 @@
 #include <fstream>
 #include <nlohmann/json.hpp>
 
+#include "rescue/common/base/rescue_image.h"
 #include "rescue/unlock/disk/device_mapper.h"
 #include "rescue/unlock/disk/luks2.h"
+#include "rescue/unlock/disk/token_failure.h"
 
 namespace rescue::disk {
 namespace {
@@ -83,10 +85,26 @@ std::unexpected<Error> NotEnoughMemory(const Header& header, const KeySlot& slot
                   (needed - std::min(needed, available)) / kMiB + 1));
 }
 
-// What kept a key slot from being tried, or from being whole.
+// libcryptsetup asks the kernel for a cipher that OpenSSL does not have, through an AF_ALG socket.
+// It returns ENOTSUP if it gets no socket, and ENOENT if the kernel lacks the cipher.
+bool IsCipherUnavailable(int code) { return code == -ENOTSUP || code == -ENOENT; }
+
+std::unexpected<Error> CipherUnavailable(const Header& header, const KeySlot& slot) {
+  return Fail(
+      ErrorKind::kCannotUnlock, "kernel-feature-missing",
+      fmt::format("cannot unlock disk {}: key slot {} uses the cipher {}, which is not available "
+                  "{}, so the secret could not be tried",
+                  header.uuid, slot.number, slot.area_cipher,
+                  host::IsAppliance() ? "in the rescue image" : "from this kernel"),
+      "attach the disk to a Linux machine whose kernel has this cipher (for Adiantum, the modules "
+      "adiantum, nhpoly1305 and algif_skcipher), and use the etcd-rescue package there");
+}
+
+// What kept a key slot from being tried.
 struct Trouble {
   const KeySlot* too_large = nullptr;
-  std::string damage;
+  const KeySlot* without_cipher = nullptr;
+  std::string failure;
 };
 
 // Nothing: none of the key slots takes it.
@@ -114,18 +132,36 @@ std::optional<Unlocked> TryKey(const CheckedHeader& checked, std::span<const Key
     }
     if (code == -ENOMEM) {
       trouble.too_large = slot;
+    } else if (IsCipherUnavailable(code)) {
+      trouble.without_cipher = slot;
     } else if (code != -EPERM) {
       // The others may still be good.
-      trouble.damage = fmt::format("key slot {}: {}", slot->number, Complaint(code));
+      trouble.failure = fmt::format("key slot {}: {}", slot->number, Complaint(code));
     }
   }
   return std::nullopt;
 }
 
-// One token. The reason why it did not work is left in `trouble`.
-Result<std::optional<Unlocked>> TryToken(const CheckedHeader& checked, const Token& token,
-                                         std::uint64_t key_size, const SecretBytes* pin,
-                                         std::string& trouble) {
+std::optional<secret::LockoutState> LockoutOfThisMachine() {
+  // With this variable, systemd's plugin may use another TPM.
+  if (std::getenv("SYSTEMD_TPM2_DEVICE") != nullptr) return std::nullopt;
+  const auto tpm = secret::Tpm::Open(secret::kTpmDevice);
+  if (!tpm) return std::nullopt;
+  const auto state = tpm->ReadLockout();
+  return state ? std::optional(*state) : std::nullopt;
+}
+
+// The Adiantum key slot that a token opens, or null. OpenSSL has all other allowed ciphers.
+const KeySlot* AdiantumSlotOf(const Header& header, const Token& token) {
+  for (const KeySlot& slot : header.key_slots) {
+    const bool is_adiantum = slot.area_cipher.ends_with("-adiantum-plain64");
+    if (is_adiantum && compat::Contains(token.key_slots, slot.number)) return &slot;
+  }
+  return nullptr;
+}
+
+Result<Unlocked> TryToken(const CheckedHeader& checked, const Header& header, const Token& token,
+                          std::uint64_t key_size, const SecretBytes* pin) {
   const char* type = nullptr;
   const auto status = crypt_token_status(checked.get(), token.number, &type);
   if (status != CRYPT_TOKEN_EXTERNAL) {
@@ -138,6 +174,7 @@ Result<std::optional<Unlocked>> TryToken(const CheckedHeader& checked, const Tok
   }
   const char* pin_text =
       pin == nullptr ? nullptr : reinterpret_cast<const char*>(pin->Reveal().data());
+  const auto lockout_before = pin == nullptr ? std::nullopt : LockoutOfThisMachine();
   crypt_keyslot_context* raw = nullptr;
   const int made =
       crypt_keyslot_context_init_by_token(checked.get(), token.number, kTpm2Token, pin_text,
@@ -155,23 +192,10 @@ Result<std::optional<Unlocked>> TryToken(const CheckedHeader& checked, const Tok
     volume_key.Shrink(size);
     return Unlocked{std::make_shared<SecretBytes>(std::move(volume_key)), code, 1, token.number};
   }
-  if (code == -ENOANO) {
-    return Fail(ErrorKind::kCannotUnlock, "pin-needed",
-                fmt::format("cannot unlock the disk with LUKS2 token {}: it needs a PIN{}",
-                            token.number, pin == nullptr ? "" : ", and the given PIN is wrong"),
-                Offer("[pass the PIN with <--passphrase-file> (every wrong PIN counts towards the "
-                      "TPM's lockout)]"));
-  }
-  // What systemd's plugin says so that its caller waits for a device to appear.
-  if (code == -EAGAIN) {
-    return Fail(ErrorKind::kCannotUnlock, "no-tpm",
-                fmt::format("cannot unlock the disk with LUKS2 token {}: this machine has no TPM",
-                            token.number),
-                "use a passphrase or a recovery key; a TPM token works only on the machine where "
-                "it was enrolled");
-  }
-  trouble = fmt::format("token {}: {}", token.number, Complaint(code));
-  return std::nullopt;
+  const KeySlot* const adiantum = AdiantumSlotOf(header, token);
+  if (adiantum != nullptr && IsCipherUnavailable(code)) return CipherUnavailable(header, *adiantum);
+  return Fail(ExplainTokenFailure({token.number, -code, Complaint(code), pin != nullptr,
+                                   lockout_before, LockoutOfThisMachine()}));
 }
 
 long KeyControl(int operation, unsigned long a, unsigned long b, unsigned long c) {
@@ -230,8 +254,12 @@ Status CheckedHeader::Activate(const std::string& name, const SecretBytes& volum
                                                 reinterpret_cast<const char*>(key.data()),
                                                 key.size(), CRYPT_ACTIVATE_PRIVATE);
   if (code >= 0) return {};
-  return RefuseDisk("activation-failed", fmt::format("cannot create the decrypted device {}: {}",
-                                                     name, Complaint(code)));
+  return RefuseDisk(
+      "activation-failed",
+      fmt::format("cannot create the decrypted device {}: {}; the kernel may lack dm-crypt, "
+                  "dm-integrity or the cipher {}-{}",
+                  name, Complaint(code), crypt_get_cipher(device_.get()),
+                  crypt_get_cipher_mode(device_.get())));
 }
 
 Status CheckedHeader::Deactivate(const std::string& name) {
@@ -270,36 +298,34 @@ Result<Unlocked> UnlockKey(const Header& header, std::span<const secret::DiskKey
     }
   }
   if (trouble.too_large != nullptr) return NotEnoughMemory(header, *trouble.too_large, *available);
-  if (trouble.damage.empty()) return WrongSecret(header, tried);
+  if (trouble.without_cipher != nullptr) return CipherUnavailable(header, *trouble.without_cipher);
+  if (trouble.failure.empty()) return WrongSecret(header, tried);
   return Fail(
       ErrorKind::kCannotUnlock, "unlock-failed",
-      fmt::format("cannot unlock disk {}: {} ({} tried)", header.uuid, trouble.damage, tried),
-      "restore a backup of the LUKS2 header: the key slot appears to be corrupt");
+      fmt::format("cannot unlock disk {}: {} ({} tried)", header.uuid, trouble.failure, tried),
+      "try the secret on another Linux machine with cryptsetup open --test-passphrase; if that "
+      "fails too, restore a backup of the LUKS2 header on a copy of the disk");
 }
 
 Result<Unlocked> UnlockWithToken(const Header& header, const SecretBytes* pin) {
   ASSIGN_OR_RETURN(const CheckedHeader checked, CheckedHeader::Load(header, {}));
   const auto slots = UsableKeySlots(header);
-  std::string trouble;
+  std::optional<Error> failure;
   // Every token is tried: libcryptsetup's own iteration stops at the first failure.
   for (const Token& token : header.tokens) {
     if (token.type != kTpm2Token || slots.empty()) continue;
     cryptsetup_complaint.clear();
-    ASSIGN_OR_RETURN(auto unlocked,
-                     TryToken(checked, token, slots.front()->key_size, pin, trouble));
-    if (unlocked) return *std::move(unlocked);
+    auto unlocked = TryToken(checked, header, token, slots.front()->key_size, pin);
+    if (unlocked) return unlocked;
+    // A failure with a known cause, such as a wrong PIN, is the more useful one.
+    if (!failure || unlocked.error().code != "token-failed") failure = std::move(unlocked).error();
   }
-  if (trouble.empty()) {
-    return Fail(
-        ErrorKind::kCannotUnlock, "no-token",
-        fmt::format("cannot unlock disk {}: it has no LUKS2 token of type {}", header.uuid,
-                    kTpm2Token),
-        Offer("[pass the passphrase with <--passphrase-file>, or the key file with <--key-file>]"));
-  }
-  return Fail(ErrorKind::kCannotUnlock, "token-failed",
-              fmt::format("cannot unlock disk {}: {}", header.uuid, trouble),
-              "use a passphrase or a recovery key; a TPM token works only on the machine where it "
-              "was enrolled, and only in the same boot state");
+  if (failure) return Fail(*std::move(failure));
+  return Fail(
+      ErrorKind::kCannotUnlock, "no-token",
+      fmt::format("cannot unlock disk {}: it has no LUKS2 token of type {}", header.uuid,
+                  kTpm2Token),
+      Offer("[pass the passphrase with <--passphrase-file>, or the key file with <--key-file>]"));
 }
 
 Status DropKernelKeys(const std::string& luks_uuid) {

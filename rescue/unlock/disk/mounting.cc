@@ -13,6 +13,8 @@
 #include "rescue/common/base/mount_table.h"
 #include "rescue/common/base/unique_fd.h"
 #include "rescue/unlock/disk/ext4.h"
+#include "rescue/unlock/disk/kernel_support.h"
+#include "rescue/unlock/disk/partitions.h"
 #include "rescue/unlock/disk/refusals.h"
 #include "rescue/unlock/disk/superblock.h"
 
@@ -80,8 +82,40 @@ Result<std::string> Recognise(int fd, bool allow_all, std::uint64_t size) {
                   value("TYPE"), blocks, block, blocks * block, size));
 }
 
+// Empty if the device cannot be read.
+Bytes ReadSuperblockArea(const std::string& device) {
+  const UniqueFd fd(::open(device.c_str(), O_RDONLY | O_CLOEXEC));
+  return fd ? ReadSome(fd.get(), 0, kSuperblockArea) : Bytes();
+}
+
+Error ExplainMountFailure(const std::string& device, const std::string& file_system, int error) {
+  const std::string cannot = fmt::format("cannot mount the {} file system: ", file_system);
+  // ext4's multi-mount protection (feature mmp) has seen another machine's mark change.
+  if (error == EBUSY) {
+    return {ErrorKind::kRefused, "disk-in-use", cannot + "another machine has it mounted",
+            "unmount the file system on the other machine, or shut that machine down, then run "
+            "this command again"};
+  }
+  const Bytes start = ReadSuperblockArea(device);
+  if (const auto missing = MissingKernelFeature({file_system, error, start}, ReadKernelSupport())) {
+    return {ErrorKind::kVolumeRefused, "kernel-feature-missing",
+            fmt::format("{}this kernel lacks {}", cannot, *missing),
+            "attach the disk to a Linux machine whose kernel has this feature, and use the "
+            "etcd-rescue package there; the disk needs no repair for this"};
+  }
+  Error failure = ErrorFor("mount-failed", cannot + std::strerror(error));
+  if (file_system == "vfat" && error == EINVAL) {
+    failure.message += "; the kernel may lack a character set (modules nls_cp437 and nls_ascii)";
+  }
+  if (file_system != "xfs" && !file_system.starts_with("ext")) {
+    failure.hint =
+        "check the kernel log (dmesg) for the reason, or try the disk on another Linux machine";
+  }
+  return failure;
+}
+
 Result<std::string> Mount(const std::string& device, const std::string& file_system,
-                          const std::string& name, bool read_only, const char* options) {
+                          const std::string& name, bool read_only, std::string_view options) {
   if (kIsOneFile) return NeedsFullProgram("mount a disk");
   std::string target = fmt::format("{}/{}", kMountPoints, name);
   RETURN_IF_ERROR(MakeFolder(kMountPoints));
@@ -92,16 +126,7 @@ Result<std::string> Mount(const std::string& device, const std::string& file_sys
   if (mounted) return target;
   const int error = mounted.error();
   (void)::rmdir(target.c_str());
-  // ext4's protection against that (feature mmp): its mark there goes on changing.
-  if (error == EBUSY) {
-    return Fail(
-        ErrorKind::kRefused, "disk-in-use",
-        fmt::format("cannot mount the {} file system: another machine has it mounted", file_system),
-        "unmount the file system on the other machine, or shut that machine down, then run this "
-        "command again");
-  }
-  return RefuseDisk("mount-failed", fmt::format("cannot mount the {} file system: {}", file_system,
-                                                std::strerror(error)));
+  return Fail(ExplainMountFailure(device, file_system, error));
 }
 
 // Options under which the kernel writes nothing, also to a file system that was not unmounted.
@@ -143,7 +168,13 @@ Result<std::string> MountWithoutJournalReplay(const std::string& device,
                                               const std::string& file_system,
                                               const std::string& name) {
   for (const auto& [known, options] : kUntouched) {
-    if (file_system == known) return Mount(device, file_system, name, /*read_only=*/true, options);
+    if (file_system != known) continue;
+    auto mounted = Mount(device, file_system, name, /*read_only=*/true, options);
+    if (mounted || file_system != "xfs") return mounted;
+    // Only now, because a kernel without quota support rejects these options.
+    const std::string quotas = XfsQuotaOptions(ReadSuperblockArea(device));
+    if (quotas.empty()) return mounted;
+    return Mount(device, file_system, name, /*read_only=*/true, options + quotas);
   }
   return Fail(ErrorKind::kUsage, "no-backup-disk",
               fmt::format("cannot mount {}: it contains {}", device,

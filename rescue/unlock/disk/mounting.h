@@ -14,7 +14,7 @@ Result<std::string> FileSystemOn(const std::string& device, bool allow_all);
 
 // Creates /run/etcd-rescue/`name` (0700) and mounts there with nosuid, nodev, noexec, noatime. A
 // dirty journal is replayed by the kernel, also with `read_only`. Errors: kVolumeRefused
-// "mount-failed".
+// "mount-failed", "kernel-feature-missing".
 Result<std::string> MountPrivately(const std::string& device, const std::string& file_system,
                                    const std::string& name, bool read_only);
 // The same for a disk that must stay as it is to the last bit, a backup's: read-only, and a dirty

@@ -200,8 +200,9 @@ inline constexpr Refusal kRefusals[] = {
      "the size of the file system with truncate -s SIZE COPY (the missing part reads as zeros, and "
      "etcd's checksums show whether data was lost)"},
     {"mount-failed", "the kernel failed to mount the file system",
-     "check the kernel log (dmesg) for the reason; to repair a copy of the disk, run e2fsck -y "
-     "COPY for ext4 or xfs_repair COPY for xfs"},
+     "check the kernel log (dmesg) for the reason, which may be a feature that this kernel lacks; "
+     "if the log reports corruption, repair a copy of the disk: run e2fsck -y COPY for ext4 or "
+     "xfs_repair COPY for xfs"},
 };
 
 // A row by its code; a code that is not there does not compile.
