@@ -155,7 +155,9 @@ void LookForOthers(int fd, Content& content) {
     if (content.why.empty()) content.why = content.word + " without encryption";
   } else if (!content.word.empty()) {
     content.kind = ContentKind::kOther;
-    content.why = fmt::format("{}: not a supported file system", content.word);
+    content.why = content.word == "iso9660"
+                      ? "iso9660: can hold backups, but not etcd's data"
+                      : fmt::format("{}: not a supported file system", content.word);
   } else if (content.why.empty()) {
     content.why = kNothingKnown;
   }

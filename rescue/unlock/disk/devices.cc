@@ -1,10 +1,14 @@
 #include "rescue/unlock/disk/devices.h"
 
+#include <fcntl.h>
+#include <linux/nvme_ioctl.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 
 #include <cctype>
 #include <filesystem>
 #include <fstream>
+#include <nlohmann/json.hpp>
 
 #include "rescue/common/base/file.h"
 #include "rescue/common/base/holders.h"
@@ -78,10 +82,38 @@ std::string SerialPage(const fs::path& path) {
   return DriveText(text);
 }
 
+// The NVMe controllers of Azure's and Google's network disks.
+constexpr std::string_view kAzureNvmeModel = "MSFT NVMe Accelerator v1.0";
+constexpr std::string_view kGoogleNvmeModel = "nvme_card-pd";
+
+// Azure has the OS disk in namespace 1, and the data disk with LUN n in namespace n + 2.
+std::string SlotOfNamespace(const std::string& number, std::string_view model) {
+  const unsigned long id = std::strtoul(number.c_str(), nullptr, 10);
+  if (model == kAzureNvmeModel && id >= 2) return fmt::format("LUN {}", id - 2);
+  return id == 1 ? "" : "namespace " + number;
+}
+
+// NVMe's Identify Namespace data, which sysfs does not show. Empty if the command fails.
+Bytes IdentifyNamespace(const std::string& path) {
+  constexpr std::uint8_t kIdentifyOpcode = 0x06;
+  const UniqueFd fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  const int id = fd ? ::ioctl(fd.get(), NVME_IOCTL_ID) : -1;
+  if (id <= 0) return {};
+  Bytes data(4 * kKiB);
+  nvme_admin_cmd command{};
+  command.opcode = kIdentifyOpcode;
+  command.nsid = static_cast<std::uint32_t>(id);
+  command.addr = reinterpret_cast<std::uintptr_t>(data.data());
+  command.data_len = static_cast<std::uint32_t>(data.size());
+  return ::ioctl(fd.get(), NVME_IOCTL_ADMIN_CMD, &command) == 0 ? data : Bytes();
+}
+
 // Azure tells disks apart by their LUN. The namespaces of an NVMe controller share its serial number.
 std::string SlotOf(const fs::path& drive) {
   const std::string nvme_namespace = Attribute(drive / "nsid");
-  if (!nvme_namespace.empty()) return nvme_namespace == "1" ? "" : "namespace " + nvme_namespace;
+  if (!nvme_namespace.empty()) {
+    return SlotOfNamespace(nvme_namespace, Attribute(drive / "device/model"));
+  }
   // A SCSI device is named HOST:CHANNEL:TARGET:LUN. A SATA drive appears as one, always with LUN 0.
   std::error_code error;
   const std::string address = fs::read_symlink(drive / "device", error).filename();
@@ -178,7 +210,7 @@ bool Devices::LiesOn(const Device& device, const Device& other) const {
 
 bool IsDisk(const Device& device) {
   // Of a loop device: not one without a file, and no view's store, which is in memory.
-  constexpr std::array<std::string_view, 5> kNever = {"ram", "zram", "sr", "fd", "mtdblock"};
+  constexpr std::array<std::string_view, 4> kNever = {"ram", "zram", "fd", "mtdblock"};
   const auto is = [&](std::string_view prefix) {
     return device.name.starts_with(prefix) && device.name.size() > prefix.size() &&
            std::isdigit(static_cast<unsigned char>(device.name[prefix.size()])) != 0;
@@ -191,13 +223,28 @@ bool IsDisk(const Device& device) {
                         !device.mapping.starts_with(kOfLvm));
 }
 
+bool IsOpticalDrive(const Device& device) { return device.name.starts_with("sr"); }
+
+std::string GoogleDeviceName(ByteView identify_namespace) {
+  constexpr std::size_t kVendorDataAt = 384;
+  if (identify_namespace.size() <= kVendorDataAt) return {};
+  const std::string_view text = AsText(identify_namespace.subspan(kVendorDataAt));
+  const auto json = nlohmann::json::parse(text.substr(0, text.find('\0')), nullptr, false);
+  const auto name = json.find("device_name");
+  return name != json.end() && name->is_string() ? DriveText(name->get<std::string>()) : "";
+}
+
 // virtio: serial; NVMe: device/serial, wwid; SCSI (Hyper-V's and Xen's too): the page, device/wwid.
 DriveNames NamesOfDrive(const Devices& devices, const Device& device, const SystemPaths& system) {
   DriveNames drive;
-  const fs::path sys = fs::path(system.class_block) / devices.Under(device).back()->name;
+  const Device& whole = *devices.Under(device).back();
+  const fs::path sys = fs::path(system.class_block) / whole.name;
   drive.model = Attribute(sys / "device/model");
   drive.slot = SlotOf(sys);
-  for (std::string name : {Attribute(sys / "serial"), Attribute(sys / "device/serial"),
+  // On SCSI, Google reports the same name as the serial number.
+  const std::string google_name =
+      drive.model == kGoogleNvmeModel ? GoogleDeviceName(IdentifyNamespace(whole.path)) : "";
+  for (std::string name : {google_name, Attribute(sys / "serial"), Attribute(sys / "device/serial"),
                            SerialPage(sys / "device/vpd_pg80"), Attribute(sys / "wwid"),
                            Attribute(sys / "device/wwid")}) {
     if (!name.empty()) drive.names.push_back(std::move(name));

@@ -47,6 +47,11 @@ class Devices {
 
 // Whether it may be a disk that somebody attached, or something that was made from one.
 bool IsDisk(const Device& device);
+bool IsOpticalDrive(const Device& device);
+
+// The name under which a disk is attached in Google Cloud, from the JSON in the vendor-specific
+// part of NVMe's Identify Namespace data. Empty if there is none.
+std::string GoogleDeviceName(ByteView identify_namespace);
 
 // Reads what identifies the drive: model, slot, serial number, WWID.
 struct DriveNames {

@@ -158,6 +158,8 @@ std::vector<FoundDisk> ExamineAll(const Devices& devices, const SystemPaths& sys
     auto& disk = examined[i];
     // An empty drive, or a device that vanished meanwhile.
     if (!disk || disk->size == 0) continue;
+    // A CD matters only as a place for backups.
+    if (IsOpticalDrive(*shown[i]) && disk->content != "iso9660") continue;
     // Programs of this machine that are packed so (snaps).
     if (!shown[i]->file.empty() && disk->in_use && disk->read_only) continue;
     const auto& partitions = shown[i]->partitions;

@@ -53,7 +53,8 @@ struct FoundDisk {
 
 // All disks and partitions of /sys/class/block, and the volumes of LVM on them, sorted by path.
 // What somebody has opened (LUKS, multipath, a loop device over an image) is there once, as what it
-// opened to. Without RAM, zram, floppy and optical devices. Tests give folders of their own.
+// opened to. Without RAM, zram and floppy devices, and CDs other than iso9660. Tests give folders
+// of their own.
 Result<std::vector<FoundDisk>> FindDisks(const SystemPaths& system = {});
 
 // One disk, named by the operator: a path as above, "ubuntu-vg/ubuntu-lv" (also with /dev/ before

@@ -273,12 +273,16 @@ TEST_CASE("ADriveHasTheSlotByWhichItsPlatformKnowsIt") {
   machine.Set("sdc/device/vendor", "ATA     \n");
   machine.Add("nvme0n3", StateDisk());
   machine.Set("nvme0n3/nsid", "3\n");
+  machine.Add("nvme1n2", StateDisk());
+  machine.Set("nvme1n2/nsid", "2\n");
+  machine.Set("nvme1n2/device/model", "MSFT NVMe Accelerator v1.0              \n");
   machine.Add("vda", StateDisk());
   const auto disks = FindDisks(machine.system);
   REQUIRE(disks);
   std::vector<std::string> slots;
   for (const FoundDisk& disk : *disks) slots.push_back(disk.slot);
-  CHECK(slots == std::vector<std::string>{"namespace 3", "LUN 12", "LUN 0 of target 2", "", ""});
+  CHECK(slots ==
+        std::vector<std::string>{"namespace 3", "LUN 0", "LUN 12", "LUN 0 of target 2", "", ""});
   CHECK(ExamineDisk(fs::path(machine.system.dev) / "sda", machine.system)->slot == "LUN 12");
 }
 
