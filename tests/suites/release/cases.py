@@ -210,6 +210,15 @@ def publish(bench):
     return publishing.check_publishing(release, bench.path())
 
 
+def certificate(bench):
+    """The released certificate is covered by the signed checksums, and verifies the released image."""
+    with open(bench.artefact("SHA256SUMS"), encoding="utf-8") as file:
+        check("etcd-rescue.cer" in file.read().split(), "SHA256SUMS does not list the certificate")
+    bench.run(["openssl", "x509", "-inform", "der", "-in", bench.artefact("etcd-rescue.cer"), "-out", bench.path("image.crt")])
+    bench.run(["mcopy", "-i", bench.artefact("etcd-rescue.raw") + "@@1M", "::/EFI/BOOT/BOOTX64.EFI", bench.path("image.efi")])
+    return bench.run(["sbverify", "--cert", bench.path("image.crt"), bench.path("image.efi")]).splitlines()[-1]
+
+
 def sums(bench):
     """Signature, sums, the list of what is in it; a second release has the same bytes."""
     release = os.path.dirname(bench.artefact("SHA256SUMS"))
@@ -218,7 +227,7 @@ def sums(bench):
     with open(bench.artefact("*.spdx.json"), encoding="utf-8") as file:
         document = json.load(file)
     names = {package["name"] for package in document["packages"]}
-    check({"etcd-rescue", "libnghttp2-dev", "libyaml-cpp-dev", "nlohmann-json3-dev", "libcryptsetup12", "libmount-dev", "libmount1"} <= names, "the list lacks libraries: %s" % sorted(names))
+    check({"etcd-rescue", "libnghttp2-dev", "libyaml-cpp-dev", "nlohmann-json3-dev", "libcryptsetup12", "libmount-dev", "libmount1", "grub-pc-bin"} <= names, "the list lacks libraries: %s" % sorted(names))
     licences = {package["name"]: package["licenseDeclared"] for package in document["packages"]}
     check(licences["nlohmann-json3-dev"] == "MIT" and licences["libmount1"] == "GPL-2.0-or-later", "licences: %s" % licences)
     known = {package["SPDXID"] for package in document["packages"]} | {"SPDXRef-DOCUMENT"}
@@ -243,4 +252,5 @@ ALL = {
     "install": install,
     "publish": publish,
     "sums": sums,
+    "certificate": certificate,
 }
