@@ -89,7 +89,12 @@ def compiled_from(dpkg_info: str) -> set[tuple[str, str]]:
             with open(os.path.join(dpkg_info, name), encoding="utf-8") as file:
                 if not read.isdisjoint(file.read().split("\n")):
                     found.add(name[:-len(".list")])
-    versions = subprocess.run(["dpkg-query", "--admindir", os.path.dirname(dpkg_info), "-W", "-f", "${Package} ${Version}\n", *sorted(found)],
+    return with_versions(dpkg_info, found)
+
+
+def with_versions(dpkg_info: str, names: set[str]) -> set[tuple[str, str]]:
+    """Returns the name and version of each of these packages of the workshop."""
+    versions = subprocess.run(["dpkg-query", "--admindir", os.path.dirname(dpkg_info), "-W", "-f", "${Package} ${Version}\n", *sorted(names)],
                               check=True, stdout=subprocess.PIPE, text=True).stdout
     return {(name, version) for name, version in map(str.split, versions.splitlines())}
 
@@ -125,6 +130,7 @@ def sbom(version: str, dpkg_info: str, manifest: str, path: str) -> None:
     """What was compiled and linked in, and what the rescue image holds (SPDX 2.3)."""
     with open(manifest, encoding="utf-8") as file:
         packed = {(package["name"], package["version"]) for package in json.load(file)["packages"]}
+    packed |= with_versions(dpkg_info, {"grub-pc-bin"})  # the BIOS loader
     linked = compiled_from(dpkg_info)
     ours = {"name": "etcd-rescue", "SPDXID": "SPDXRef-etcd-rescue", "versionInfo": version, "downloadLocation": "NOASSERTION",
             "licenseDeclared": "Apache-2.0", "filesAnalyzed": False}

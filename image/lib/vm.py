@@ -102,6 +102,7 @@ class Machine:
     via: str = "smbios"                              # or "fw_cfg": how credentials travel
     memory: int = 2048
     cpus: int = 0                                    # 0: two with KVM, else one
+    cpu: str = ""                                    # QEMU's model; by default the most capable one
     image: str = "etcd-rescue"                       # or "etcd-rescue-debug"
     direct: bool = False                             # kernel and initrd without firmware
     initrd: str = ""                                 # direct: instead of the image's
@@ -116,7 +117,8 @@ class Machine:
     rpc: bool = False                                # virtio-serial port org.etcd-rescue.0, on socket("rpc")
     cmdline: str = ""                                # direct: more words for the kernel
     boot_format: str = "raw"                         # of boot_disk, as QEMU names it
-    bios: bool = False                               # boot_disk is for a PC BIOS
+    bios: bool = False                               # SeaBIOS instead of UEFI
+    boot_cd: str = ""                                # an ISO image to boot instead of a disk
     stay: bool = False                               # after power-off memory stays, to be looked at
     image_dir: str = IMAGE_DIR
     log: str = ""                                    # raw console bytes
@@ -283,10 +285,11 @@ class Vm:
         """Keys of the machine's keyboard, all together (QEMU's names)."""
         self.command("send-key", keys=[{"type": "qcode", "data": code} for code in codes], **{"hold-time": 20})
 
-    def hot_add(self, path: str) -> None:
-        """Attaches a further disk to the running machine (bus virtio-scsi)."""
-        self.command("blockdev-add", **{"driver": "raw", "node-name": "late", "file": {"driver": "file", "filename": path}})
-        self.command("device_add", driver="scsi-hd", bus="scsi0.0", drive="late", id="late-disk")
+    def hot_add(self, path: str, name: str = "late", read_only: bool = False, **device: str) -> None:
+        """Attaches a further disk to the running machine (bus virtio-scsi). `name` is its ID in QEMU, and `device` has further properties."""
+        self.command("blockdev-add", **{"driver": "raw", "node-name": name + "-file", "read-only": read_only,
+                                        "file": {"driver": "file", "filename": path}})
+        self.command("device_add", **{"driver": "scsi-hd", "bus": "scsi0.0", "drive": name + "-file", "id": name, **device})
 
     def type(self, text: bytes) -> None:
         """Bytes to the serial line."""
@@ -410,7 +413,8 @@ class Vm:
         kvm = self.accelerator == "kvm"
         machine = "q35,smm=on" if self.machine.secure_boot else "q35"
         arguments = ["-nodefaults", "-no-user-config", "-machine", machine, "-accel", self.accelerator,
-                     "-cpu", "max" if kvm else EMULATED_CPU, "-smp", str(self.machine.cpus or (2 if kvm else 1)),
+                     "-cpu", self.machine.cpu or ("max" if kvm else EMULATED_CPU),
+                     "-smp", str(self.machine.cpus or (2 if kvm else 1)),
                      "-m", str(self.machine.memory), "-device", "VGA", "-device", "virtio-rng-pci", "-no-reboot",
                      "-display", "none",
                      "-chardev", "stdio,id=serial,signal=off", "-serial", "chardev:serial",
@@ -430,6 +434,9 @@ class Vm:
             return ["-kernel", self._file("etcd-rescue.vmlinuz"), "-append", cmdline,
                     "-initrd", self.machine.initrd or self._file(f"{self.machine.image}.initrd")]
         boot = ["-drive", self._boot_drive(), "-device", "virtio-blk-pci,drive=boot,bootindex=0"]
+        if self.machine.boot_cd:
+            boot = ["-drive", f"if=none,id=boot,media=cdrom,format=raw,file={self.machine.boot_cd}",
+                    "-device", "ide-cd,drive=boot,bus=ide.5,bootindex=0"]
         if self.machine.bios:
             return boot
         variables = os.path.join(self._scratch, "vars.fd")

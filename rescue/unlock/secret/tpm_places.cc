@@ -4,7 +4,9 @@
 #include <sys/stat.h>
 
 #include "rescue/common/base/mount.h"
+#include "rescue/common/base/rescue_image.h"
 #include "rescue/common/base/signals_wait.h"
+#include "rescue/common/base/text_encoding.h"
 #include "rescue/common/base/unique_fd.h"
 #include "rescue/common/base/whole_file.h"
 
@@ -22,6 +24,8 @@ constexpr const char* kVariable =
     "/sys/firmware/efi/efivars/LoaderDevicePartUUID-4a67b082-0a4c-41cf-b6c7-440b29bb8c4f";
 constexpr const char* kSecureBoot =
     "/sys/firmware/efi/efivars/SecureBoot-8be4df61-93ca-11d2-aa0d-00e098032b8c";
+// The BIOS loader's replacement for that variable (image/lib/bios.sh).
+constexpr const char* kBootPartitionOption = "etcd-rescue.boot-partition";
 constexpr std::size_t kAttributes = 4;
 constexpr std::size_t kUuidLength = 36;
 
@@ -55,6 +59,18 @@ std::string PathIn(const UniqueFd& esp, std::string_view name) {
 Bytes ReadVariable(const char* path) {
   const auto content = ReadSmallFile(path, 256);
   return content && *content ? **content : Bytes();
+}
+
+// Returns the text of the stub's variable, or "" if there is none.
+std::string PartitionNamedByStub() {
+  const Bytes content = ReadVariable(kVariable);
+  if (content.size() < kAttributes + 2 * kUuidLength) return {};
+  std::string uuid;
+  for (std::size_t i = 0; i < kUuidLength; ++i) {
+    if (content[kAttributes + 2 * i + 1] != std::byte{0}) return {};
+    uuid += std::to_integer<char>(content[kAttributes + 2 * i]);
+  }
+  return uuid;
 }
 
 // Every TPM takes and gives so much at a time.
@@ -168,17 +184,10 @@ Result<FoundBlob> FindBlob(const Tpm& tpm, const std::string& file,
 }
 
 std::optional<std::string> FindEsp() {
-  const Bytes content = ReadVariable(kVariable);
-  if (content.size() < kAttributes + 2 * kUuidLength) return std::nullopt;
-  std::string uuid;
-  for (std::size_t i = 0; i < kUuidLength; ++i) {
-    const auto low = std::to_integer<unsigned char>(content[kAttributes + 2 * i]);
-    const bool fits =
-        (std::isxdigit(low) != 0 || low == '-') && content[kAttributes + 2 * i + 1] == std::byte{0};
-    if (!fits) return std::nullopt;
-    uuid += static_cast<char>(std::tolower(low));
-  }
-  std::string device = "/dev/disk/by-partuuid/" + uuid;
+  const std::string named = PartitionNamedByStub();
+  const auto uuid = ParseUuid(named.empty() ? host::AskedAtBoot(kBootPartitionOption) : named);
+  if (!uuid) return std::nullopt;
+  std::string device = "/dev/disk/by-partuuid/" + *uuid;
   if (::access(device.c_str(), F_OK) != 0) return std::nullopt;
   return device;
 }

@@ -33,8 +33,8 @@ inline constexpr const char* kBlobOnEsp = "etcd-rescue/tpm-secret";
 // Where a job lies; for the same reason it is no credential of systemd-stub's.
 inline constexpr const char* kJobOnEsp = "etcd-rescue/job.json";
 
-// The device of the ESP, by the partition UUID that the boot stub left in an EFI variable; nothing
-// when there is none (no UEFI, no stub).
+// The device of the ESP, by the partition UUID that the UEFI stub or the BIOS loader has passed on;
+// nothing after a boot without either.
 std::optional<std::string> FindEsp();
 
 // The firmware starts only what is signed with its keys (UEFI specification, variable SecureBoot).

@@ -17,6 +17,7 @@ from sealing import esp_offset, part
 
 MIB, GIB = 1 << 20, 1 << 30
 LARGEST_UKI, LARGEST_DISK = 45 * MIB, 50 * MIB
+BIOS_LOADER = (0, 440), (34 * 512, MIB - 34 * 512)   # offsets and lengths in the disk
 EXPOSURE_TENTHS = 20
 SERVICES = os.path.join(REPOSITORY, "initramfs/units")
 # Anything that would take commands, or start what takes commands.
@@ -125,19 +126,22 @@ def check_gcp(bench, path, source):
             file.seek(start)
         length = os.path.getsize(source) - start - MIB
         check(copy.read(length) == original.read(length), "GCP's ESP differs from the image's")
+        for start, length in BIOS_LOADER:
+            check(os.pread(copy.fileno(), length, start) == os.pread(original.fileno(), length, start), "GCP's BIOS loader differs")
     os.unlink(disk)
 
 
 def check_iso(path):
-    """The El Torito catalogue (El Torito 1.0, section 2): sector 17 leads to it; entry 0xEF is for UEFI."""
+    """The El Torito catalogue (El Torito 1.0, section 2): sector 17 leads to it; platform 0 is the BIOS, and 0xEF is UEFI."""
     with open(path, "rb") as file:
         file.seek(17 * 2048)
         record = file.read(2048)
         check(record[7:30] == b"EL TORITO SPECIFICATION", "the ISO has no boot record")
         file.seek(int.from_bytes(record[71:75], "little") * 2048)
         catalogue = file.read(2048)
-        check(catalogue[0] == 1 and catalogue[1] == 0xEF and catalogue[32] == 0x88, "the ISO's boot entry is not UEFI's")
-        file.seek(int.from_bytes(catalogue[40:44], "little") * 2048)
+        check(catalogue[0] == 1 and catalogue[1] == 0 and catalogue[32] == 0x88, "the ISO's first boot entry is not for a BIOS")
+        check(catalogue[65] == 0xEF and catalogue[96] == 0x88, "the ISO's second boot entry is not UEFI's")
+        file.seek(int.from_bytes(catalogue[104:108], "little") * 2048)
         boot = file.read(512)
     check(boot[82:90] == b"FAT32   " and boot[510:] == b"\x55\xaa", "the ISO's boot entry does not lead to the ESP")
 

@@ -9,10 +9,10 @@ import disaster
 import sealing
 import vm
 from cases import BOOT_PATIENCE, copy_disk, digest, done, result_of
-from rescue_cases import exported
 
 STAYS_UP_SECONDS = 6   # a power-off takes under 2 s; longer than this is "stays up"
 SMALL_MACHINE_MIB = 512
+KEYS_OF_BOOT_LOADERS = b"\x1b\tec \r" * 8   # each opens a menu or a prompt in some loader
 
 
 def a_wrong_secret_stays_on_the_screen(bench):
@@ -35,19 +35,39 @@ def a_wrong_secret_stays_on_the_screen(bench):
 
 
 def too_little_memory_is_said(bench):
-    """A header that asks for 1 GiB, as Constellation's nodes have it, on a machine with half of it, and with a PC BIOS."""
+    """A header that asks for 1 GiB, as Constellation's nodes have it, on a machine with half of it, and with a PC BIOS.
+
+    The job is on the boot disk, and bytes arrive on the serial line while the boot loader runs."""
     image, secret, uuid = bench.state_disk()
     with bench.disk_key(secret, uuid) as key:
         disaster.run(["cryptsetup", "luksConvertKey", "--batch-mode", "--key-file", key, "--pbkdf", "argon2id", "--pbkdf-memory",
                       str(1 << 20), "--pbkdf-parallel", "4", "--pbkdf-force-iterations", "4", image])
     before = digest(image)
-    credentials = {vm.JOB_CREDENTIAL: bench.job(consent={"luks-uuid": uuid}), vm.SECRET_CREDENTIAL: secret}
-    with vm.Vm(bench.machine(disks=[image], memory=SMALL_MACHINE_MIB, credentials=credentials, bios=True,
-                             boot_disk=exported(bench, "etcd-rescue-bios.raw"))) as running:
+    boot_disk = sealing.image_with(bench, "with-job.raw", {sealing.JOB: bench.job(consent={"luks-uuid": uuid})})
+    with vm.Vm(bench.machine(disks=[image], memory=SMALL_MACHINE_MIB, credentials={vm.SECRET_CREDENTIAL: secret}, bios=True,
+                             boot_disk=boot_disk)) as running:
+        running.type(KEYS_OF_BOOT_LOADERS)
+        running.wait_for(rb"Loading etcd-rescue", BOOT_PATIENCE)
+        running.type(KEYS_OF_BOOT_LOADERS)
         reason = result_of(running, 4)
     check(re.search(r"needs 1\d{3} MiB of memory", reason), f"the reason does not say how much memory is needed: {reason}")
     check(digest(image) == before, "the disk was changed")
     return reason
+
+
+def the_bios_loader_offers_no_prompt(bench):
+    """Not even when it cannot load the kernel."""
+    disaster.write(bench.path("empty.efi"), "")
+    boot_disk = sealing.image_with(bench, "broken.raw", {"EFI/BOOT/BOOTX64.EFI": bench.path("empty.efi")})
+    with vm.Vm(bench.machine(bios=True, boot_disk=boot_disk)) as running:
+        running.wait_for(rb"Cannot start etcd-rescue", BOOT_PATIENCE)
+        running.type(KEYS_OF_BOOT_LOADERS)
+        for key in ("esc", "c", "ret"):
+            running.press(key)
+        check(not running.wait_off(STAYS_UP_SECONDS), "the machine went off before anybody could read the reason")
+        shown = "\n".join(running.screen())
+        check("Cannot start etcd-rescue" in shown and not re.search(r"grub.*>", shown + running.console.decode(errors="replace")), shown)
+    return "the reason is on the screen and the serial line"
 
 
 def unsigned_is_refused(bench):
@@ -115,6 +135,6 @@ GROUPS = [
     {"tpm-other-builders-image": another_builders_image_cannot_unseal, "tpm-addon-on-esp": an_addon_on_the_esp_cannot_unseal,
      "tpm-new-pin": a_new_pin_is_typed_twice},
     {"wrong-secret-stays-on-screen": a_wrong_secret_stays_on_the_screen},
-    {"too-little-memory-bios": too_little_memory_is_said},
+    {"too-little-memory-bios": too_little_memory_is_said, "bios-without-prompt": the_bios_loader_offers_no_prompt},
     {"secure-boot-refuses-unsigned": unsigned_is_refused},
 ]

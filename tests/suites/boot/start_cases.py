@@ -6,13 +6,15 @@ import pty
 import re
 import subprocess
 import time
+from functools import partial
 
 from etcdlab import check
 
 import boot
 import disaster
+import image_cases
 import vm
-from cases import BOOT_PATIENCE, OFF_PATIENCE
+from cases import BOOT_PATIENCE, OFF_PATIENCE, copy_disk
 from wizard_cases import FIRST_SCREEN
 
 BARE_READY = b"BARE READY"
@@ -46,6 +48,17 @@ def the_power_button_works_at_the_first_screen(bench):
         running.command("system_powerdown")
         check(running.wait_off(OFF_PATIENCE), "the power button does nothing when the first screen has just come")
     return "powered off"
+
+
+def an_export_reaches_the_first_screen(bench, name, bios, disk_format=""):
+    """With a BIOS the screen is in text mode, so it can be read too."""
+    path = copy_disk(os.path.join(image_cases.exports(bench), name), bench.path(name))
+    source = {"boot_disk": path, "boot_format": disk_format} if disk_format else {"boot_cd": path}
+    with vm.Vm(bench.machine(bios=bios, **source)) as running:
+        running.wait_for(FIRST_SCREEN.encode(), BOOT_PATIENCE)
+        while bios and not re.search(FIRST_SCREEN, "\n".join(running.screen())):
+            check(running.seconds() < BOOT_PATIENCE and running.read(1.0) is not None, "the screen does not show the wizard")
+    return f"{name} with {'a BIOS' if bios else 'UEFI'}"
 
 
 def kvm_that_fails_leads_to_emulation(bench):
@@ -128,7 +141,10 @@ def scripts_say_what_is_wrong(bench):
 
 GROUPS = [
     {"panic-starts-again": a_panic_starts_the_machine_again},
-    {"power-button-at-first-screen": the_power_button_works_at_the_first_screen},
+    {"power-button-at-first-screen": the_power_button_works_at_the_first_screen,
+     "bios-qcow2": partial(an_export_reaches_the_first_screen, name="etcd-rescue.qcow2", bios=True, disk_format="qcow2"),
+     "bios-iso": partial(an_export_reaches_the_first_screen, name="etcd-rescue.iso", bios=True),
+     "uefi-iso": partial(an_export_reaches_the_first_screen, name="etcd-rescue.iso", bios=False)},
     {"kvm-that-fails": kvm_that_fails_leads_to_emulation},
     {"scripts-say-what-is-wrong": scripts_say_what_is_wrong},
 ]
