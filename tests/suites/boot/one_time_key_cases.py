@@ -97,15 +97,30 @@ def at_a_jobs_prompt(bench):
     return rescue.judge()
 
 
+def try_to_take_over_during_the_job(running):
+    """The disk is slowed down after the wizard's scan, so that the job cannot end meanwhile."""
+    def limit_requests(per_second):
+        running.command("block_set_io_throttle", device="disk0", iops=per_second, iops_rd=0, iops_wr=0, bps=0, bps_rd=0, bps_wr=0)
+
+    running.wait_for(rb"\x02[\x06\x1f]{24}", BOOT_PATIENCE)
+    limit_requests(1)
+    for key in (b"", b"\r", b"y"):
+        running.type(key)
+        running.console = b""
+        running.wait_for(rb"A program has control.*\n.*\nYou can take over when", BOOT_PATIENCE)
+    limit_requests(0)
+
+
 def by_the_client_through_ssh(bench):
-    """The released raw image, with one serial port and no credential. The client is there before the firmware, its connection is cut
-    during apply, and a node boots from the result."""
+    """The released raw image, with one serial port and no credential. The client is there before the firmware, a person cannot take
+    over, the connection is cut during apply, and a node boots from the result."""
     image, secret, uuid = bench.state_disk()
     needles = memory.Needles(bench, image, secret, uuid)
     with vm.Vm(bench.machine(disks=[image], stay=True)) as running, SshConsole(bench.path("ssh"), running.type) as ssh:
         running.tap = ssh.from_machine
         ssh.cut_after("received", b'"stage":"apply","state":"started"')
         child = client(ssh.address(), "job", bench.job(consent={"luks-uuid": uuid}), "--secret", secret, "--power-off")
+        try_to_take_over_during_the_job(running)
         while not ssh.cuts and child.poll() is None:
             running.read(0.2)
         if ssh.cuts:
