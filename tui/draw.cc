@@ -8,7 +8,7 @@ namespace {
 constexpr int kWidestBox = 96;  // longer lines are hard to read
 constexpr int kFieldColumn = 24;
 
-enum class RowKind { kText, kAboveCommand, kCommand, kBelowCommand };
+enum class RowKind { kText, kAboveCommands, kCommand, kBetweenCommands, kBelowCommands };
 
 // A row of wrapped text, in up to two styles.
 struct Row {
@@ -38,8 +38,8 @@ void AddLine(const Line& line, int width, int indent, std::vector<Row>& rows) {
   }
 }
 
-// A selection of several rows would include the box's borders. So the box is closed above a long
-// command that can be copied, and opened again below it.
+// A selection of several rows would include the box's borders. So a long command that can be copied
+// gets whole rows of the screen, which has `copy_width` columns.
 void AddCommand(const Line& line, int width, std::optional<int> copy_width,
                 std::vector<Row>& rows) {
   const std::u32string text = ToCells(line.text);
@@ -55,15 +55,22 @@ void AddCommand(const Line& line, int width, std::optional<int> copy_width,
     }
     return;
   }
-  if (!rows.empty() && rows.back().kind == RowKind::kBelowCommand) {
-    rows.pop_back();
-  } else {
-    rows.push_back({.text = U"─ Copy this ", .kind = RowKind::kAboveCommand});
-  }
-  for (auto& part : FoldCommand(text, static_cast<std::size_t>(*copy_width), true)) {
+  for (auto& part : FoldCommand(text, static_cast<std::size_t>(*copy_width), /*fills_rows=*/true)) {
     rows.push_back({.text = std::move(part), .style = line.style, .kind = RowKind::kCommand});
   }
-  rows.push_back({.text = U"─", .kind = RowKind::kBelowCommand});
+}
+
+// Closes the box above the first folded command, and opens it again below the last.
+void SetCommandsApart(std::vector<Row>& rows) {
+  const auto first = std::ranges::find(rows, RowKind::kCommand, &Row::kind) - rows.begin();
+  if (first == std::ssize(rows)) return;
+  const auto end = std::ranges::find(rows.rbegin(), rows.rend(), RowKind::kCommand, &Row::kind);
+  for (Row& row : std::ranges::subrange(rows.begin() + first, end.base())) {
+    if (row.kind == RowKind::kText) row.kind = RowKind::kBetweenCommands;
+  }
+  rows.insert(end.base(), {.kind = RowKind::kBelowCommands});
+  rows.insert(rows.begin() + first,
+              {.text = U"─ Copy from here ", .kind = RowKind::kAboveCommands});
 }
 
 void AddChoice(const Choice& choice, bool focused, int width, std::vector<Row>& rows) {
@@ -216,6 +223,7 @@ class Painter {
       }
     }
     while (!rows.empty() && rows.back().text.empty() && rows.back().label.empty()) rows.pop_back();
+    SetCommandsApart(rows);
     return rows;
   }
 
@@ -277,16 +285,13 @@ class Painter {
   }
 
   void PaintRow(const Row& row, int at) {
-    if (row.kind == RowKind::kCommand) {
-      Put(at, 0, Repeated(U' ', size_.columns), row.style);
-      return Put(at, 0, row.text, row.style);
-    }
-    if (row.kind != RowKind::kText) {
-      const bool is_above = row.kind == RowKind::kAboveCommand;
+    const bool is_above = row.kind == RowKind::kAboveCommands;
+    if (is_above || row.kind == RowKind::kBelowCommands) {
       const std::u32string rule = row.text + Repeated(U'─', box_width_ - 2 - WidthOf(row.text));
       return Put(at, left_, is_above ? U"└" + rule + U"┘" : U"┌" + rule + U"┐", Style::kRule);
     }
-    const int margin = left_ + 1 + padding_;
+    if (row.kind != RowKind::kText) Put(at, 0, Repeated(U' ', size_.columns), row.style);
+    const int margin = row.kind == RowKind::kCommand ? 0 : left_ + 1 + padding_;
     // These have a background of their own, which would be ragged if it ended with the text.
     if (row.style == Style::kGood || row.style == Style::kBad) {
       Put(at, margin, Repeated(U' ', width_), row.style);

@@ -1,13 +1,14 @@
 """The wizard's scenes in the booted image, on Constellation's disks, with an operator who only presses Enter. Real etcd
 judges each disk afterwards. Pictures of the graphical screens are kept beside the logs."""
 import functools
+import json
 import os
 import re
 import shutil
 import time
 from typing import NamedTuple
 
-from etcdlab import check, versions
+from etcdlab import check, node_boot, versions
 from etcdlab.tier import REPOSITORY
 
 import disaster
@@ -161,9 +162,13 @@ def play(name, is_graphical, bench):
     check(written == scene.written, f"the wizard wrote to {written}")
     if not scene.sources:
         return f"{walk.summary()} and the secret; nothing was written"
-    directories = {STAND_INS.get(disk, disk): read_data_directory(bench, secret, disk) for disk in scene.disks if disk != "backup"}
-    missing = wizard_scenes.count_missing(data, scene.sources, directories)
-    check(missing == 0, f"etcd lacks {missing} acknowledged writes")
+    if written:
+        with open(os.path.join(data, "keys.json"), encoding="utf-8") as file:
+            node_boot.judge(images[written[0]], secret, bench.path("node"), json.load(file)[scene.sources[0]])
+    else:
+        directories = {disk: read_data_directory(bench, secret, disk) for disk in scene.disks}
+        missing = wizard_scenes.count_missing(data, scene.sources, directories)
+        check(missing == 0, f"etcd lacks {missing} acknowledged writes")
     if name == "main":
         check_runbook(walk)
     if name == "main" and is_graphical:

@@ -101,7 +101,7 @@ def the_steps_fit_the_node(bench):
         screen.type(word_of(to_confirm(screen)))
         screen.press("Enter")
         picture = screen.wait("written and verified", "Wait for etcd to be restarted")
-        check(re.search(r"^etcd-rescue rejoin --endpoints=\S+$", picture.replace("\\\n", ""), re.MULTILINE), "half of a command:\n" + picture)
+        check(re.search(r"^│ +etcd-rescue rejoin --endpoints=\S+:\d+ +│$", picture, re.MULTILINE), "half of a command:\n" + picture)
     check(bench.run("undo", data, "--yes").returncode == 0, "undo")
     os.rename(manifest, os.path.join(root, "root/etcd.yaml"))
     said = bench.run("apply", data, "--yes").stdout
