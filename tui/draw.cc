@@ -185,11 +185,13 @@ class Painter {
         gap_(!below_.empty() && !body_.empty() ? 1 : 0),
         frame_{Cells(size)} {
     // Empty rows are given up before any text is hidden.
-    if (Count(body_) + gap_ + Count(below_) > room_) below_ = LayBelow(/*is_airy=*/false);
+    is_airy_ = Count(body_) + gap_ + Count(below_) <= room_;
+    if (!is_airy_) below_ = LayBelow(/*is_airy=*/false);
     if (Count(body_) + Count(below_) == room_) gap_ = 0;
   }
 
-  bool shows_all() const { return Count(body_) + Count(below_) <= room_; }
+  // Whether everything is in sight, with its empty rows.
+  bool is_airy() const { return is_airy_; }
   bool has_open_rows() const {
     return compat::Contains(body_, RowKind::kCommand, &Row::kind) ||
            compat::Contains(below_, RowKind::kCommand, &Row::kind);
@@ -350,6 +352,7 @@ class Painter {
   std::vector<Row> body_;
   std::vector<Row> below_;  // gauge, notice, question, fields and choices
   int gap_;                 // between the two
+  bool is_airy_ = false;
   Frame frame_;
 };
 
@@ -360,8 +363,8 @@ Frame Draw(const View& view, Size size, std::string_view product) {
   if (usual.has_open_rows()) {
     constexpr int kWidestForCommands = 124;
     Painter wide(view, size, std::min(size.columns - 4, kWidestForCommands));
-    if (!wide.has_open_rows() && wide.shows_all()) return wide.Paint(product);
-  } else if (usual.shows_all() || size.columns > 84) {
+    if (!wide.has_open_rows() && wide.is_airy()) return wide.Paint(product);
+  } else if (usual.is_airy() || size.columns > 84) {
     return usual.Paint(product);
   }
   // The margins and the shadow are given up for the text.
