@@ -59,7 +59,8 @@ TEST_CASE("AMemberThatNeverStartedGetsNoInventedName") {
     for (const char* words : {"delete node", "node delete", "remove-node", "NODE"}) {
       CHECK_FALSE(alone.contains(words));
     }
-    CHECK(alone.contains("NAME") == alone.contains("replace NAME with"));
+    const bool has_placeholder = alone.contains("NAME") && !alone.contains("NAMESPACE");
+    CHECK(has_placeholder == alone.contains("replace NAME with"));
   }
   CHECK(TextOf(BringBack(MemberOnHost(1), {unnamed}, node::KindOf("constellation")))
             .contains("delete the VM and the state disk of the node at 10.0.0.9\n"));
