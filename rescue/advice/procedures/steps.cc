@@ -54,8 +54,8 @@ Step StartCommand(std::string sentence, const node::NodeKind& kind, std::string_
 Steps ForUnnamedMember(Steps steps) {
   for (Step& step : steps) {
     if (step.action != Action::kRemoveMember) continue;
-    step = {.sentence = "if the cluster lists a node with the address ADDRESS, delete that node",
-            .place = step.place};
+    step = {.sentence = "delete the Node with the address ADDRESS, if there is one",
+            .place = StepPlace::Other("in Kubernetes")};
   }
   const auto needs_name = [](const Step& step) {
     return HasPlaceholder({{.command = step.command}}, "NAME");
