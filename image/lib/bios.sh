@@ -44,7 +44,7 @@ sleep 3600
 halt
 SCRIPT
   grub-mkimage --directory "$bios_grub" --format "$1" --prefix / --config "$3.cfg" --output "$3" \
-    biosdisk part_gpt fat loopback linux16 serial terminal echo sleep halt || die "cannot create the BIOS boot loader"
+    biosdisk part_gpt fat iso9660 loopback linux16 serial terminal echo sleep halt || die "cannot create the BIOS boot loader"
   rm "$3.cfg"
 }
 
@@ -73,9 +73,8 @@ with open(sys.argv[3], "r+b") as disk:
   rm "$core"
 }
 
-# bios_cd_image UKI OUT: writes the El Torito boot image for a CD whose second GPT partition is the
-# EFI system partition. That table counts 512-byte sectors, so GRUB reads it through a loop device,
-# whose size of 1 GiB is only an upper limit.
+# bios_cd_image UKI OUT: writes the El Torito boot image for a CD that has the EFI system partition
+# in the file esp.img.
 bios_cd_image() {
-  bios_core i386-pc-eltorito "$1" "$2" $'loopback iso 0+2097152\nset root=iso,gpt2'
+  bios_core i386-pc-eltorito "$1" "$2" $'loopback esp /esp.img\nset root=esp'
 }
