@@ -223,7 +223,8 @@ def sums(bench):
     """Signature, sums, the list of what is in it; a second release has the same bytes."""
     release = os.path.dirname(bench.artefact("SHA256SUMS"))
     bench.run(["minisign", "-V", "-p", "etcd-rescue.pub", "-m", "SHA256SUMS"], cwd=release)
-    bench.run(["sha256sum", "--check", "--strict", "SHA256SUMS"], cwd=release)
+    check("rescue-client: OK" in bench.run(["sha256sum", "--check", "--strict", "SHA256SUMS"], cwd=release), "rescue-client has no checksum")
+    bench.run([sys.executable, "rescue-client", "--help"], cwd=release)
     with open(bench.artefact("*.spdx.json"), encoding="utf-8") as file:
         document = json.load(file)
     names = {package["name"] for package in document["packages"]}
