@@ -57,14 +57,14 @@ class Agent:
 
     @contextlib.contextmanager
     def attached(self, name, images, read_only=False):
-        """Yields the volume with etcd's data that the agent finds on these images, or the disk of a read-only image."""
+        """Yields the file system or LUKS2 volume that the agent finds on these images, or the disk of a read-only image."""
         print(f"{self.running.seconds():.0f} s: attaching {name}", file=sys.stderr, flush=True)
         known, devices = self.paths, [f"disk{next(self.numbers)}" for _ in images]
         for device, image in zip(devices, images):
             self.running.hot_add(image, device, read_only, driver="scsi-cd" if image.endswith(".iso") else "scsi-hd")
 
         def usable(found):
-            return [disk for disk in found if disk["path"] not in known and (disk["candidate"] or read_only)]
+            return [disk for disk in found if disk["path"] not in known and (read_only or disk["kind"] in ("file-system", "luks2"))]
         yield usable(self.wait_for_disks(name, usable))[0]
         for device in devices:
             self.running.command("device_del", id=device)

@@ -11,8 +11,8 @@ import sealing
 import vm
 from cases import BOOT_PATIENCE
 
-# The TPM locks after the second wrong PIN.
-ATTEMPTS = [("wrong", "the PIN is wrong; 1 attempt is left"), ("right", "device-mapper"),
+# The TPM locks after the second wrong PIN. The first right one gets as far as the loop driver, which is not loaded.
+ATTEMPTS = [("wrong", "the PIN is wrong; 1 attempt is left"), ("right", "as a loop device"),
             ("wrong", "the PIN is wrong, and the TPM is now locked"), ("right", "the TPM is locked after 2 failed attempts")]
 INIT = """#!/test/busybox sh
 /test/busybox mount -t proc proc /proc
