@@ -63,7 +63,7 @@ TEST_CASE("AMemberThatNeverStartedGetsNoInventedName") {
     CHECK(has_placeholder == alone.contains("replace NAME with"));
   }
   CHECK(TextOf(BringBack(MemberOnHost(1), {unnamed}, node::KindOf("constellation")))
-            .contains("delete the VM and the state disk of the node at 10.0.0.9\n"));
+            .contains("delete the VM and the state disk of 10.0.0.9\n"));
 }
 
 TEST_CASE("ARejoinCommandHasWhatTheOtherMachineMayNotKnow") {

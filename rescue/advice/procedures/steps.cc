@@ -64,13 +64,8 @@ Steps ForUnnamedMember(Steps steps) {
     steps.insert(first, {.sentence = "replace NAME with the name of the member at ADDRESS"});
     return steps;
   }
-  for (Step& step : steps) {
-    std::string sentence = step.sentence.text();
-    for (const std::string_view word : {"NAME", "NODE"}) {
-      if (!HasPlaceholder({{.sentence = sentence}}, word)) continue;
-      step.sentence = sentence.replace(sentence.find(word), word.size(), "the node at ADDRESS");
-    }
-  }
+  const StandIn by_address[] = {{"NAME", "ADDRESS"}, {"NODE", "ADDRESS"}};
+  for (Step& step : steps) step.sentence = FillIn(step.sentence.text(), by_address);
   return steps;
 }
 
