@@ -74,8 +74,7 @@ constexpr int kCellHeight = 18;
 // Returns the colours of the text and of its background. The console shows bold text as bright.
 std::pair<std::string, std::string> SvgColours(const Look& look) {
   const auto code = [](Colour colour) {
-    return fmt::format("#{}",
-                       kConsolePalette[static_cast<std::size_t>(std::to_underlying(colour))]);
+    return fmt::format("#{}", kConsolePalette[static_cast<unsigned char>(colour)]);
   };
   return {look.bold ? "#ffffff" : code(look.front), code(look.back)};
 }
