@@ -29,6 +29,11 @@ Result<Bytes> ReadExactly(const ReadableFile& file, std::uint64_t offset, std::u
   return bytes;
 }
 
+bool IsDestroyed(const ReadableFile& file, const ByteRange& range) {
+  return std::ranges::any_of(file.destroyed(),
+                             [&](const ByteRange& destroyed) { return destroyed.Overlaps(range); });
+}
+
 Result<Bytes> ReadWhole(const FileView& view, std::string_view path, std::uint64_t limit) {
   ASSIGN_OR_RETURN(const auto file, view.Open(path));
   if (file->size() > limit) {

@@ -49,6 +49,17 @@ struct DirectoryEntry {
   bool operator==(const DirectoryEntry&) const = default;
 };
 
+struct ByteRange {
+  std::uint64_t offset = 0;
+  std::uint64_t length = 0;
+
+  std::uint64_t end() const { return offset + length; }
+  bool Overlaps(const ByteRange& other) const {
+    return offset < other.end() && other.offset < end();
+  }
+  bool operator==(const ByteRange&) const = default;
+};
+
 class ReadableFile {
  public:
   virtual ~ReadableFile() = default;
@@ -62,6 +73,9 @@ class ReadableFile {
   virtual std::uint64_t unallocated(std::uint64_t /*offset*/, std::uint64_t /*length*/) const {
     return 0;
   }
+  // Ranges that read as zeros because their content was destroyed, in ascending order. They may be
+  // known only after a read has reached one of them.
+  virtual std::vector<ByteRange> destroyed() const { return {}; }
   // For calls that only the kernel has; -1 for a file that it does not know.
   virtual int descriptor() const { return -1; }
   // How many threads may call ReadAt at the same time, and are done sooner for it.
@@ -147,6 +161,8 @@ class FileSystem : public FileView {
 
 // Exactly `count` bytes from `offset`, or an error that names the position.
 Result<Bytes> ReadExactly(const ReadableFile& file, std::uint64_t offset, std::uint64_t count);
+// Whether any byte of the range is known to be destroyed.
+bool IsDestroyed(const ReadableFile& file, const ByteRange& range);
 // The whole file, refused when it is larger than `limit` bytes.
 Result<Bytes> ReadWhole(const FileView& view, std::string_view path, std::uint64_t limit);
 // True when the path exists; an error only when that cannot be found out.

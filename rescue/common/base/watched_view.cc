@@ -45,6 +45,7 @@ class WatchedFile final : public ReadableFile {
   std::uint64_t unallocated(std::uint64_t offset, std::uint64_t length) const override {
     return base_->unallocated(offset, length);
   }
+  std::vector<ByteRange> destroyed() const override { return base_->destroyed(); }
   int descriptor() const override { return base_->descriptor(); }
 
   Result<std::size_t> ReadAt(std::uint64_t offset, std::span<std::byte> into) const override {
