@@ -122,32 +122,6 @@ std::unexpected<Error> NoSpace(std::string_view what, std::uint64_t needed, std:
               hint);
 }
 
-Status CheckSpace(const FileSystem& data, const FileSystem& journals, std::string_view directory,
-                  const SpaceNeed& need) {
-  const Prose move_journal = Offer(
-      "free some space[, or store the undo journal on another file system (<--journal> DIR)]");
-  // Two blocks more: the directory's own and one that its name may need.
-  const std::uint64_t journal_need = WholeBlocks(need.journal_bytes) + 2 * kBlock;
-  ASSIGN_OR_RETURN(const std::uint64_t journal_free, journals.FreeSpaceAt(directory));
-  if (journal_need > journal_free) {
-    return NoSpace("the undo journal needs", journal_need, journal_free, move_journal);
-  }
-  for (const Growth& growth : need.growth) {
-    ASSIGN_OR_RETURN(const std::uint64_t free, data.FreeSpaceAt(growth.path));
-    if (growth.bytes > free) {
-      return NoSpace("the new files need", growth.bytes, free,
-                     "free some space on the data directory's file system, or copy the data "
-                     "directory to a larger disk and recover the copy");
-    }
-    const bool holds_both = growth.storage == journals.StorageOf(directory);
-    if (holds_both && growth.bytes + journal_need > free) {
-      return NoSpace("the undo journal and the new files need", journal_need + growth.bytes, free,
-                     move_journal);
-    }
-  }
-  return {};
-}
-
 // Asks for write access without changing anything: a write of no bytes opens the file for writing,
 // a directory gets the time that it has.
 Status CheckWritable(FileSystem& data, const JournalPlan& plan) {
@@ -399,6 +373,34 @@ Result<bool> HasRoomFor(const FileSystem& data, const SpaceNeed& need) {
     if (growth.bytes > free) return false;
   }
   return true;
+}
+
+// Two blocks more: the directory's own and one that its name may need.
+std::uint64_t SpaceNeed::journal_storage() const { return WholeBlocks(journal_bytes) + 2 * kBlock; }
+
+Status CheckSpace(const FileSystem& data, const FileSystem& journals, std::string_view directory,
+                  const SpaceNeed& need) {
+  const Prose move_journal = Offer(
+      "free some space[, or store the undo journal on another file system (<--journal> DIR)]");
+  const std::uint64_t journal_need = need.journal_storage();
+  ASSIGN_OR_RETURN(const std::uint64_t journal_free, journals.FreeSpaceAt(directory));
+  if (journal_need > journal_free) {
+    return NoSpace("the undo journal needs", journal_need, journal_free, move_journal);
+  }
+  for (const Growth& growth : need.growth) {
+    ASSIGN_OR_RETURN(const std::uint64_t free, data.FreeSpaceAt(growth.path));
+    if (growth.bytes > free) {
+      return NoSpace("the new files need", growth.bytes, free,
+                     "free some space on the data directory's file system, or copy the data "
+                     "directory to a larger disk and recover the copy");
+    }
+    const bool holds_both = growth.storage == journals.StorageOf(directory);
+    if (holds_both && growth.bytes + journal_need > free) {
+      return NoSpace("the undo journal and the new files need", journal_need + growth.bytes, free,
+                     move_journal);
+    }
+  }
+  return {};
 }
 
 Result<ApplyOutcome> Apply(FileSystem& data, FileSystem& journals,

@@ -51,10 +51,17 @@ struct Growth {
 struct SpaceNeed {
   std::uint64_t journal_bytes = 0;
   std::vector<Growth> growth;  // of the data directory, one for each storage
+
+  // The journal in whole blocks, with those of its directory.
+  std::uint64_t journal_storage() const;
 };
 Result<SpaceNeed> ComputeSpaceNeed(const FileView& data, const EditList& edits);
 // Whether the growth fits; the journal is not looked at.
 Result<bool> HasRoomFor(const FileSystem& data, const SpaceNeed& need);
+
+// The check with which Apply begins. Error: kRefused "no-space".
+Status CheckSpace(const FileSystem& data, const FileSystem& journals, std::string_view directory,
+                  const SpaceNeed& need);
 
 // Fills the directories of BuildDirectory edits.
 class Builder {
