@@ -224,8 +224,9 @@ Result<std::vector<std::string>> CheckOtherCopies(const Situation& s, const Appl
       Step diagnose = OwnCommand(s, Action::kDiagnose);
       if (copy.is_other_member && !s.is_copy) diagnose.command = RescueCommand("diagnose");
       return WithRetry(WithSteps(Fail(ErrorKind::kRefused, "better-copy", "plan: " + line,
-                                      Offer("run `{}` to recover the better copy[. To keep this "
+                                      Offer("{}run `{}` to recover the better copy[. To keep this "
                                             "data anyway, add <--accept-loss>]",
+                                            s.is_copy ? "on a Linux machine with a shell, " : "",
                                             diagnose.command)),
                                  {diagnose}),
                        {{"--accept-loss"}});

@@ -31,7 +31,7 @@ void DiagnoseBackend(const Findings& findings, Diagnoses& out) {
                    fmt::format("{} of data is missing from the end of {}",
                                FormatSize(findings.missing_bytes), findings.backend_path)});
   }
-  if (!findings.recovery.cause.empty()) {
+  if (findings.recovery.is_corrupt()) {
     out.push_back(
         {"backend-damaged", kDamage, "the database is corrupt: " + findings.recovery.cause});
   }

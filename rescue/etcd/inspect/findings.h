@@ -64,8 +64,11 @@ struct Recovery {
   std::string cause;  // what is wrong with the newest commit; empty if nothing is
   std::optional<bolt::CheckReport> original_check;
   std::uint64_t applied_index = 0;  // the consistent index of the newest commit, if it is readable
+  // The database is not corrupt, and only lacks the writes that follow a corrupt part of the WAL.
+  bool is_only_behind = false;
   DatabaseLoss loss;
 
+  bool is_corrupt() const { return !cause.empty() && !is_only_behind; }
   bool is_lossless() const { return loss.none(); }
 };
 
@@ -111,6 +114,8 @@ struct Findings {
   std::optional<raftlog::Log> log;
   std::optional<Error> log_error;
   std::vector<raftlog::EntryRef> entries_after_end;  // of a corrupt WAL; read only for a recovery
+  // The WAL is corrupt, but only in entries that the database has applied. `log` has all later ones.
+  bool lacks_only_applied_entries = false;
   LogTail tail;
   // Entries with a request at or below the consistent index: what a joining member would replay.
   std::uint64_t applied_requests = 0;
@@ -180,7 +185,10 @@ struct Findings {
 // Returns true if the WAL lacks entries that were on the disk: it is corrupt, or ends too early.
 bool WalHasLostWrites(const Findings& findings);
 
-// For a database that has applied entries after the WAL's last one.
+// Returns true if the database has applied entries after all that the WAL files hold.
+bool IsWalOlder(const Findings& findings);
+
+// For a database that has applied entries after the last one that etcd can read.
 std::string DescribeOlderWal(const Findings& findings);
 
 // Returns why the database's structure is corrupt, or an empty string.
@@ -203,7 +211,7 @@ inline constexpr std::string_view kGuardPath = "member/wal/ffffffffffffffff-ffff
 struct InspectOptions {
   // Check every page of the backend; without it only the pages are looked at that are needed.
   bool check_backend = true;
-  // Bytes of the backend done and in all; called from time to time.
+  // Bytes of the WAL and the database done and in all; called from time to time.
   std::function<void(std::uint64_t, std::uint64_t)> progress;
   // Give what could be read, when something could not, and say so in Findings::read_error: to be
   // shown, not to decide by.

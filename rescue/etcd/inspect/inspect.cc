@@ -4,9 +4,11 @@
 #include "rescue/common/edit/overlay.h"
 #include "rescue/etcd/bolt/meta.h"
 #include "rescue/etcd/inspect/bump.h"
+#include "rescue/etcd/inspect/destroyed_values.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/etcd/inspect/lease_renewal.h"
+#include "rescue/etcd/inspect/read_progress.h"
 #include "rescue/etcd/inspect/recovery.h"
 #include "rescue/etcd/mvcc/record_check.h"
 
@@ -303,6 +305,20 @@ Status ReadTimes(const FileView& data, Findings& findings) {
   return {};
 }
 
+// A sound database needs none of the entries that it has applied, so the WAL can go on after a hole
+// in those. A recovered one may have skipped the hole, and its index proves nothing.
+Status ReadPastCorruption(const FileView& data, Findings& findings) {
+  ASSIGN_OR_RETURN(raftlog::AfterEnd after, raftlog::FindEntriesAfterEnd(data, *findings.log));
+  const bool is_sound = findings.backend && findings.recovery.method == Recovery::Method::kNone &&
+                        FindCorruptStructure(findings).empty();
+  if (is_sound && raftlog::ResumeAfterEnd(after, findings.ConsistentIndex(), *findings.log)) {
+    findings.lacks_only_applied_entries = after.ends_cleanly;
+  } else {
+    findings.entries_after_end = std::move(after.entries);
+  }
+  return {};
+}
+
 // For a quick inspection: the previous commit, if its small buckets can be read.
 std::optional<edit::Edit> PlanOlderState(const FileView& data, const ReadableFile& file,
                                          const std::string& path) {
@@ -329,18 +345,19 @@ Result<Findings> InspectFiles(const FileView& data, const FileView& unwatched,
   findings.backend_path = kBackendPath;
   Keep(ReadBackend(data, kBackendPath), findings.backend, findings.backend_error);
   const auto received = InspectSnaps(data, findings);
-  Keep(raftlog::ReadLog(data, kLogDirectory), findings.log, findings.log_error);
+  const ReadProgress progress(data, options, findings.backend);
+  Keep(raftlog::ReadLog(progress, kLogDirectory), findings.log, findings.log_error);
   if (findings.log) std::ranges::copy(findings.log->notes, std::back_inserter(findings.notes));
   PreferReceivedBackend(data, received, findings);
-  CheckBackend(data, unwatched, options, findings);
+  CheckBackend(data, unwatched, progress.AfterWal(), findings);
   CheckAppliedIndex(findings);
   CheckRestoredKeys(findings);
+  if (findings.log && options.recover.value_or(options.check_backend)) {
+    RETURN_IF_ERROR(ReadPastCorruption(data, findings));
+  }
   RETURN_IF_ERROR(ReadTimes(data, findings));
   CheckNewestSnapshot(findings);
   if (findings.log) RETURN_IF_ERROR(InspectEntries(data, findings));
-  if (findings.log && options.recover.value_or(options.check_backend)) {
-    ASSIGN_OR_RETURN(findings.entries_after_end, raftlog::FindEntriesAfterEnd(data, *findings.log));
-  }
   RETURN_IF_ERROR(CompareWithBackend(data, options, findings));
   LookForSkippedWrites(findings);
   RETURN_IF_ERROR(MeasureMissingBytes(data, findings));
@@ -475,18 +492,6 @@ bool Findings::HasV2Keys() const {
   return v2_keys_in_log || (!snaps.empty() && snaps.front().store.has_user_keys);
 }
 
-bool WalHasLostWrites(const Findings& findings) {
-  return findings.log && (findings.log->end.kind == raftlog::LogEndKind::kDamaged ||
-                          findings.ConsistentIndex() > findings.LastIndex());
-}
-
-std::string DescribeOlderWal(const Findings& findings) {
-  return fmt::format(
-      "the WAL is older than the database (it ends at entry {}, but the database has applied entry "
-      "{})",
-      findings.LastIndex(), findings.ConsistentIndex());
-}
-
 std::string FindCorruptStructure(const Findings& findings) {
   if (findings.backend_error) return findings.backend_error->message;
   if (findings.check) {
@@ -502,6 +507,7 @@ std::string FindCorruptStructure(const Findings& findings) {
 Result<Findings> Inspect(const FileView& data, const InspectOptions& options) {
   const WatchedView watched(data);
   auto findings = InspectAndRecover(watched, data, options);
+  if (findings) NoteDestroyedValues(watched, *findings);
   const Status read = watched.WasRead();
   if (read) return findings;
   if (!findings || !options.partial) return Fail(read.error());

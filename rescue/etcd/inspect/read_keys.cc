@@ -217,8 +217,10 @@ std::shared_ptr<KeyIndex> MemberKeyReader::ReadDatabaseAndTail() && {
   const auto& log = findings_.log;
   const bool has_tail = log && (log->entries.empty() || log->entries.front().index <= applied + 1);
   if (!has_tail) gap_ = "the database is older than the WAL";
-  if (!log || log->end.kind == raftlog::LogEndKind::kDamaged)
+  const bool is_wal_corrupt = log && log->end.kind == raftlog::LogEndKind::kDamaged;
+  if (!log || (is_wal_corrupt && !findings_.lacks_only_applied_entries)) {
     gap_ = "the WAL is missing or corrupt";
+  }
   // Replay reports an entry that cannot be read.
   if (has_tail) {
     (void)ForEachLoggedRequest(data_, findings_, applied,

@@ -12,6 +12,7 @@ class ReadProgress::Segment final : public ReadableFile {
   std::uint64_t unallocated(std::uint64_t offset, std::uint64_t length) const override {
     return file_->unallocated(offset, length);
   }
+  std::vector<ByteRange> destroyed() const override { return file_->destroyed(); }
   int descriptor() const override { return file_->descriptor(); }
   Result<std::size_t> ReadAt(std::uint64_t offset, std::span<std::byte> into) const override {
     auto count = file_->ReadAt(offset, into);

@@ -208,7 +208,13 @@ class Recoverer {
       return std::nullopt;
     }
     Recovery recovery = RecoveryBy(Recovery::Method::kPageScan);
-    if (recovery.cause.empty()) recovery.cause = "its tree lacks records that other pages have";
+    const auto& after_end = found_.entries_after_end;
+    if (cause_.empty() && !after_end.empty() && after_end.back().index > found_.ConsistentIndex()) {
+      recovery.is_only_behind = true;
+      recovery.cause = "the database has not applied the writes after the corrupt part of the WAL";
+    } else if (cause_.empty()) {
+      recovery.cause = "its tree lacks records that other pages have";
+    }
     recovery.loss = std::move(result->loss);
     ASSIGN_OR_RETURN(Findings after, inspect_(std::move(result->edits), std::move(recovery)));
     if (!FindCorruptStructure(after).empty()) return std::nullopt;

@@ -92,12 +92,12 @@ Prose MainCause(const Findings& findings, const Plan& plan) {
   const Loss& loss = plan.loss;
   const bool has_unverified = plan.affected_keys.Count(Harm::kUnverified) > 0;
   if (loss.diverged) return "the WAL and the database have diverged";
-  const bool is_wal_older = findings.log && findings.ConsistentIndex() > findings.LastIndex();
+  if (findings.recovery.is_only_behind) return "the WAL is corrupt or incomplete";
   if (loss.pages > 0 || loss.unproven) {
     return fmt::format(
         "the database is corrupt{}, so keys may be missing or outdated, corrupt, or back after "
         "their deletion",
-        is_wal_older ? " and the WAL is older than the database" : "");
+        IsWalOlder(findings) ? " and the WAL is older than the database" : "");
   }
   if (loss.newer_data) return "the data directory has files that are newer than the member's data";
   if (loss.skipped || loss.records > 0) return "the database is missing some writes";

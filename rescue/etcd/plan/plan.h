@@ -50,6 +50,8 @@ inline constexpr Acceptable kAcceptable[] = {
      "members that are still running shut down, and writes that only they acknowledged are lost"},
     {"certificates-ended",
      "members that are running but cannot connect to this member are removed"},
+    {"corrupt-sector",
+     "sectors that fail their integrity check are overwritten, and undo does not restore them"},
 };
 // Error: kUsage "unknown-accept", which names all of them.
 Status CheckAcceptable(std::string_view code);
@@ -79,6 +81,8 @@ struct PlanOptions {
   bool clear_alarms = false;
   // Replace the database by one without history, and clear NOSPACE (compaction.h).
   bool compact = false;
+  // Delete logs and caches on a full disk before the plan is carried out. The caller does that.
+  bool remove_disposable = false;
 
   // Not options of the operator: the caller and the strategies fill these in.
   BumpBasis bump_basis;

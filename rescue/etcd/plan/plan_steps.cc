@@ -109,6 +109,11 @@ std::string DescribeDowngrade(const Findings& findings, const Plan& plan) {
 
 std::string DescribeRecovery(const Findings& findings) {
   const Recovery& recovery = findings.recovery;
+  if (recovery.is_only_behind) {
+    return "the WAL is corrupt, so the plan adds the writes after the corrupt part to the "
+           "database. "
+           "Unless a power cut explains this, replace the disk soon";
+  }
   if (recovery.method == Recovery::Method::kPageScan) {
     return "the database is corrupt, so the plan reassembles it from its pages and the WAL. Unless "
            "a power cut explains this, replace the disk soon";
@@ -181,7 +186,8 @@ void ExplainNoLoss(const Findings& findings, Plan& plan) {
         "nothing since WAL entry {}, at which this member was forced to become a single-member "
         "cluster. Earlier writes that reached only other members are lost",
         findings.LedAloneFrom());
-  } else if (findings.log && findings.log->end.kind != raftlog::LogEndKind::kClean) {
+  } else if (findings.log && findings.log->end.kind != raftlog::LogEndKind::kClean &&
+             !findings.lacks_only_applied_entries) {
     lost =
         "nothing readable is lost, but the WAL ends with an incomplete record. If this disk lost "
         "synced data in a power cut, acknowledged writes are missing; their number is unknown";

@@ -48,6 +48,9 @@ void NoteLossWithoutLog(const Findings& findings, const std::string& reason, Car
         "up to {} only in the WAL {} lost, because the WAL and the database have diverged",
         Plural(findings.log->entries.size(), "# entry that exists", "# entries that exist"),
         Plural(findings.log->entries.size(), "is", "are")));
+  } else if (findings.log && !IsWalOlder(findings)) {
+    carried.lost.push_back(
+        fmt::format("an unknown number of writes after entry {} are lost, because {}", ci, reason));
   } else if (findings.log) {
     carried.lost.push_back(
         fmt::format("an unknown number of writes after entry {} are lost, because the WAL is older "
@@ -73,7 +76,7 @@ void NoteDamagedEnd(const Findings& findings, CarriedTail& carried) {
     carried.lost.push_back(
         fmt::format("entries {} to {}: {}", last + 1, known,
                     tail.reason.empty() ? "the WAL ends before these entries" : tail.reason));
-  } else if (tail.kind == raftlog::LogEndKind::kDamaged) {
+  } else if (tail.kind == raftlog::LogEndKind::kDamaged && !findings.lacks_only_applied_entries) {
     carried.loss.entries += 1;
     carried.loss.unknown = true;
     carried.lost.push_back(fmt::format("at least one entry after {}: {}", last, tail.reason));

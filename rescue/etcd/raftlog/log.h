@@ -71,7 +71,8 @@ enum class LogEndKind {
   // but nothing valid follows, so it is the end of the log all the same.
   kCorruptLastRecord,
   // Records are lost: valid ones follow the bad one, the damage lies in an earlier segment, a
-  // segment is missing, or the records contradict each other. The log up to the damage is usable.
+  // segment is missing or its end destroyed, or the records contradict each other. The log up to
+  // the damage is usable.
   kDamaged,
 };
 
@@ -154,9 +155,19 @@ struct ReadOptions {
 Result<Log> ReadLog(const FileView& view, std::string_view wal_directory,
                     const ReadOptions& options = {});
 
-// Returns the entries that lie after the end of a corrupt log and have a valid checksum, ascending.
-// Their indexes have gaps. etcd cannot read them, but they show what was written.
-Result<std::vector<EntryRef>> FindEntriesAfterEnd(const FileView& view, const Log& log);
+// What lies after the end of a corrupt log. etcd cannot read it, but it shows what was written.
+struct AfterEnd {
+  std::vector<EntryRef> entries;  // those with a valid checksum, ascending; the indexes have gaps
+  // From the entry with this index to the last one, no record is missing; 0 without entries.
+  std::uint64_t unbroken_from = 0;
+  std::optional<HardState> hard_state;  // the last one that is valid
+  bool ends_cleanly = false;            // Only valid records and zeros follow the last entry.
+};
+Result<AfterEnd> FindEntriesAfterEnd(const FileView& view, const Log& log);
+
+// If the unbroken entries continue a state that has applied `index`, they replace the log's own, as
+// if its start had been purged. Log::end still tells where etcd stops. Returns whether they did.
+bool ResumeAfterEnd(const AfterEnd& after, std::uint64_t index, Log& log);
 
 // Reads entries of a log with their data; keeps the segment's file open between calls. The log and
 // the view must outlive it. Fails with "log-changed" when the place no longer holds that entry.

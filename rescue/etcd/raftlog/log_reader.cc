@@ -312,8 +312,14 @@ class LogScanner {
 
   Status ClassifyEnd(const ReadableFile& file) {
     LogEnd& tail = log_.end;
+    // The zeros of a destroyed sector look like the end of the log, or like a torn write.
+    const bool is_clean = !damage_ && tail.nonzero_end == tail.offset;
+    const std::uint64_t in_doubt = is_clean ? kLengthWordBytes : file.size() - tail.offset;
+    if (IsDestroyed(file, {tail.offset, in_doubt})) {
+      Stop(LogEndKind::kDamaged, "log-zeroed", "a sector of the file is destroyed");
+    }
     if (!damage_) {
-      if (tail.nonzero_end == tail.offset) return {};
+      if (is_clean) return {};
       damage_ =
           Damage{LogEndKind::kTorn, "log-zeroed", "a range of zero bytes is followed by more data"};
     }
