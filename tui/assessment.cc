@@ -17,7 +17,7 @@ causes::NodeReport ReportOf(const Examined& examined) {
   report.has_data = true;
   report.is_repairable = examined.proposal || !data.is_beyond_repair;
   const bool is_usable = examined.proposal || examined.has_better_copy();
-  report.is_intact = is_usable && data.has_log && data.has_backend && data.damage.empty() &&
+  report.is_intact = is_usable && data.has_log && data.has_backend && examined.is_intact() &&
                      !data.removed && !compat::Contains(data.corrupt_members, data.member_id);
   return {std::move(report), data};
 }

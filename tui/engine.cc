@@ -142,7 +142,8 @@ session::Request Engine::MakeRequest(const Place& place, const SecretFrom* secre
   disk.name = place.disk;
   disk.consent_uuid = place.luks_uuid;
   disk.unlocked = &unlocked_;
-  disk.compares_attached = false;  // The wizard shows the comparison itself.
+  disk.compares_attached = false;           // The wizard shows the comparison itself.
+  request.change.shows_preparation = true;  // on the Confirm screen
   disk.secret = session::NoSecretKept;
   if (secret != nullptr) disk.secret = [this, secret] { return ReadOnce(*secret); };
   return request;
@@ -162,6 +163,7 @@ Status Engine::Do(const RunTask& task, session::Observer& observer) {
   request.reads_keys = has_several_places_;
   request.command = task.command;
   request.change = task.change;
+  request.change.shows_preparation = task.place.is_disk();
   if (task.base) {
     return RunOnBase(request, MakeRequest(*task.base, nullptr), observer, finished_.outcome);
   }

@@ -159,6 +159,7 @@ Proposal MakeProposal(const session::ChangeRequest& asked, session::Outcome outc
   session::ChangeRequest change{.options = outcome.options,
                                 .backup = asked.backup,
                                 .confirmed_plan = outcome.plan->fingerprint};
+  if (outcome.disk) change.confirmed_preparation = report::Fingerprint(outcome.disk->preparation);
   return {std::move(outcome), std::move(change)};
 }
 

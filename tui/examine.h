@@ -43,6 +43,10 @@ struct Examined : session::MemberCopy {
   bool is_empty() const { return !status && session::MeansNoData(status.error()); }
   // Its repair is refused, because another directory on its node has better data.
   bool has_better_copy() const { return !status && status.error().code == "better-copy"; }
+  // Corruption may also be in sectors that no key needs, on which etcd would still fail.
+  bool is_intact() const {
+    return data.damage.empty() && (!look.disk || look.disk->preparation.corrupt.empty());
+  }
   bool has_data() const { return data.usable(); }
   // What an undo would roll back; null if there is nothing, or etcd runs on the data.
   const edit::JournalInfo* last_rescue() const;

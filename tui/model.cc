@@ -1,5 +1,6 @@
 #include "tui/model.h"
 
+#include "rescue/repair/report/image_hints.h"
 #include "tui/screens.h"
 
 namespace rescue::tui {
@@ -87,6 +88,20 @@ Effects OpenOverlay(Model& model, Overlay overlay) {
   // Nothing starts by itself behind it.
   model.secret_ends = 0;
   return {};
+}
+
+// The rescue image has no shell in which an error's own hint could be followed.
+void UseImageHints(Finished& finished) {
+  const auto replace = [](Error& error) { error = report::ForRescueImage(std::move(error)); };
+  const auto replace_in = [&](session::Outcome& outcome) {
+    if (outcome.disk && outcome.disk->found.unwritable) replace(*outcome.disk->found.unwritable);
+  };
+  if (!finished.status) replace(finished.status.error());
+  replace_in(finished.outcome);
+  for (Examined& examined : finished.examined) {
+    if (!examined.status) replace(examined.status.error());
+    if (examined.proposal) replace_in(examined.proposal->outcome);
+  }
 }
 
 }  // namespace
@@ -216,6 +231,7 @@ Effects Hear(Model& model, Report report) {
     return {};
   }
   auto& finished = std::get<Finished>(report);
+  if (model.setup.appliance) UseImageHints(finished);
   if (!finished.status) {
     for (const auto& line : ErrorLines(finished.status.error())) Log(model, line.text);
   }

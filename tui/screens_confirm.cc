@@ -87,6 +87,15 @@ void SayWhatIsKept(const Model& model, Page& page) {
   page.Say(Labelled("At risk", plan.at_risk, Style::kWarn));
 }
 
+void SayPreparation(const session::Outcome& outcome, Page& page) {
+  if (!outcome.disk) return;
+  for (const report::AnswerLine& line : report::PreparationLines(outcome.disk->preparation)) {
+    const bool needs_consent = line.weight == report::AnswerLine::Weight::kBad;
+    page.Say(
+        Labelled(Capitalized(line.label), line.text, needs_consent ? Style::kBad : Style::kPlain));
+  }
+}
+
 void SayChanges(const session::Outcome& outcome, Page& page) {
   const etcd::Plan& plan = *outcome.plan;
   if (!plan.removed.empty()) {
@@ -103,6 +112,7 @@ void SayChanges(const session::Outcome& outcome, Page& page) {
     if (other.plan->nothing_to_do()) continue;
     page.Say(Labelled("Also", DescribeRepair({other, {}})));
   }
+  if (outcome.prepares_disk() && plan.nothing_to_do()) return;
   if (outcome.running.empty()) {
     page.Say(Labelled("Undo", "is possible until etcd starts on the result"));
   } else {
@@ -160,11 +170,14 @@ std::vector<std::string> DescribeRescue(const Model& model, Page& page) {
   const std::vector<std::string> losses = AllLosses(model);
   SayAll("Lost", losses, Style::kBad, page);
   SayAll("Left out", SetAside(model), Style::kWarn, page);
+  SayPreparation(model.proposal->outcome, page);
   SayWhatIsKept(model, page);
   SayChanges(model.proposal->outcome, page);
   SayWarnings(model, page);
   page.view.commands = {{Action::kDetails, "Details"}};
-  if (!losses.empty() || !strangers.empty()) return {"accept"};
+  const auto& disk = model.proposal->outcome.disk;
+  const bool is_irreversible = disk && disk->preparation.needs_consent();
+  if (!losses.empty() || !strangers.empty() || is_irreversible) return {"accept"};
   // Scripts type the words that the command line asks for.
   std::vector<std::string> words = report::ConfirmingWords(*model.proposal->outcome.plan);
   words.insert(words.begin(), "rescue");
@@ -261,6 +274,9 @@ std::string DescribeRepair(const Proposal& proposal) {
   const etcd::Plan& plan = *proposal.outcome.plan;
   const std::string name = causes::NameOf(plan.survivor);
   const std::string compacts = plan.compaction ? " and compact it" : "";
+  if (plan.nothing_to_do() && proposal.outcome.prepares_disk()) {
+    return fmt::format("make the disk of {} bootable", name);
+  }
   if (proposal.base) {
     return fmt::format("recover {} with the intact database of {}{}", name, proposal.base->Name(),
                        compacts);

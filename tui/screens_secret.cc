@@ -1,4 +1,5 @@
 // The Secret screen: the secret or where to read it, and the PIN of a sealed secret.
+#include "rescue/repair/report/image_hints.h"
 #include "rescue/unlock/disk/key_holders.h"
 #include "rescue/unlock/secret/node_keys.h"
 #include "tui/screens.h"
@@ -273,7 +274,10 @@ void SayWhySecretIsNeeded(const Model& model, const disk::FoundDisk* other_kind,
         "configuration.");
   }
   const auto known = disk::CheckKeysAreKnown(*other_kind, *other_kind->inside.header);
-  if (!known) page.Say(ErrorLines(known.error()));
+  if (!known) {
+    page.Say(
+        ErrorLines(model.setup.appliance ? report::ForRescueImage(known.error()) : known.error()));
+  }
   OfferEncryption(
       model, "the secret",
       "run this on your workstation, type the secret and Ctrl-D (or add a key file's name)", "",

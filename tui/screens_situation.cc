@@ -27,9 +27,7 @@ std::string DescribeState(const Model& model, std::size_t position) {
     return "cluster " + Hex16(one.data.cluster_id).substr(0, 8);
   }
   if (!compat::Contains(assessment.cluster, position)) return "another cluster";
-  const char* const state = one.data.removed          ? "removed"
-                            : one.data.damage.empty() ? "intact"
-                                                      : "corrupt";
+  const char* const state = one.data.removed ? "removed" : one.is_intact() ? "intact" : "corrupt";
   const bool is_comparable = model.chosen().has_data() && !model.chosen().is_interrupted();
   if (position == assessment.chosen || !is_comparable) return state;
   const etcd::OwnPart& ahead = WritesOnlyOn(assessment, position, assessment.chosen);
@@ -107,6 +105,9 @@ std::string DescribeQuorum(const Model& model) {
   const Examined& chosen = model.chosen();
   if (model.preference.disk || model.preference.kept) {
     return fmt::format("You chose the data on {}.", chosen.place.Name());
+  }
+  if (chosen.proposal->outcome.plan->nothing_to_do()) {
+    return "etcd's data needs no repair, but the node cannot run from the disk as it is.";
   }
   if (voters < 2) return "etcd cannot serve from this data until it is repaired.";
   if (model.assessment.cluster.size() > 1) {
@@ -227,6 +228,22 @@ void AddWayPastRefusal(const Error& refusal, Page& page) {
         m.form.request.change.options.accepted = {code};
         return StartPlanning(m);
       });
+}
+
+// Starting these disks involves no rescue, which would prepare them.
+void WarnOfUnpreparedDisks(const Model& model, Page& page) {
+  for (const std::size_t i : model.assessment.majority) {
+    const Examined& one = model.examined[i];
+    if (!one.look.disk) continue;
+    const report::DiskPreparation& preparation = one.look.disk->preparation;
+    if (!preparation.full && preparation.initialized_bytes == 0) continue;
+    page.view.notice.push_back(
+        Text(fmt::format(
+                 "A node cannot run from {}, because it is {}. If the other disks are no quorum, "
+                 "choose Other repairs, and rescue one of them.",
+                 one.place.Name(), preparation.full ? "full" : "a larger copy"),
+             Style::kBad));
+  }
 }
 
 // ---- one function for each verdict ----
@@ -384,6 +401,7 @@ Page SituationPage(const Model& model) {
   if (verdict == Verdict::kRepair || verdict == Verdict::kInterrupted) {
     AddReadOnlyRefusal(model, page);
   }
+  if (verdict == Verdict::kStartMajority) WarnOfUnpreparedDisks(model, page);
   if (verdict != Verdict::kSeveralClusters) {
     for (std::string& line : LeftOut(model)) {
       page.view.notice.push_back(Text(Capitalized(std::move(line)) + ".", Style::kWarn));

@@ -7,6 +7,7 @@
 #include "rescue/programs/shared/at_boot.h"
 #include "rescue/programs/shared/repeat_result.h"
 #include "rescue/programs/shared/secret_option.h"
+#include "rescue/repair/report/image_hints.h"
 #include "rescue/repair/report/report.h"
 #include "rescue/unlock/secret/age.h"
 
@@ -120,7 +121,8 @@ int RunJobFile(const JobOptions& options) {
     at_end = unattended::ActionAfter(*job, end.status.has_value(), host::AtEnd::kPowerOff);
   } else {
     end.text = job.error().message;
-    end.status = Fail(job.error());
+    end.status =
+        Fail(options.service.appliance ? report::ForRescueImage(job.error()) : job.error());
     if (text) at_end = unattended::AtFailureOf(AsText(*text));
   }
 

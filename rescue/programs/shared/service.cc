@@ -6,6 +6,7 @@ namespace rescue::cli {
 
 unattended::JobHooks MakeJobHooks(const ServiceOptions& options, secret::SecretSources sources) {
   unattended::JobHooks hooks;
+  hooks.is_in_image = options.appliance;
   hooks.seal = [sources = std::move(sources)](const unattended::SealJob& job, const auto& read) {
     return Seal(job, "", read, sources);
   };

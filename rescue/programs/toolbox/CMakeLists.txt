@@ -22,6 +22,8 @@ if(RESCUE_TESTS)
   add_labeled_test("toolbox: every command is in the manual page" unit ${make_documents})
   add_labeled_test("toolbox: what README, manual and guides name is there" unit
                    ${python} ${PROJECT_SOURCE_DIR}/tests/checks/docs/pages_test.py ${program})
+  add_labeled_test("toolbox: every error names a step that is possible in the image" unit
+                   ${python} ${PROJECT_SOURCE_DIR}/tests/checks/docs/image_hints_test.py)
   add_labeled_test("toolbox: the build enforces the rules of the groups" unit
                    ${python} ${PROJECT_SOURCE_DIR}/tests/checks/structure/rules_test.py ${program} ${CMAKE_READELF})
   add_labeled_test("toolbox: the lists for auditors are complete" unit

@@ -145,6 +145,8 @@ std::vector<Attempt> Resolve(Attempt attempt, const Outcome& outcome, const Erro
     attempt.Accept(code);
   } else if (attempt.request.disk && compat::Contains(disk::AcceptableCodes(), code)) {
     AcceptHeader(code, attempt);
+  } else if (FindOption(error.retry, "--remove-disposable") != nullptr) {
+    attempt.Set("--remove-disposable", change.options.remove_disposable);
   } else if (code.starts_with("snapshot-hash-")) {
     attempt.Set("--accept-hash-mismatch", change.backup.content.accept_hash_mismatch);
   } else if (code == "rehearsal-failed") {

@@ -4,6 +4,8 @@
 
 #include <filesystem>
 
+#include "rescue/etcd/raftlog/log.h"
+
 namespace rescue::datadir {
 namespace {
 
@@ -38,7 +40,26 @@ std::filesystem::path TopOf(const Target& target) {
 
 }  // namespace
 
+std::uint64_t SpaceToStart(const FileView& data, KeptFiles kept) {
+  constexpr std::uint64_t kFirstWrites = 4 * kMiB;
+  std::uint64_t needed = kSegment + kFirstWrites;
+  if (const auto spare = data.Open(kSpareSegment); spare && kept.spare_segment) {
+    needed -= std::min(kSegment, (*spare)->allocated());
+  }
+  const auto names = data.List(etcd::kLogDirectory);
+  if (!names || !kept.last_segment) return needed;
+  // etcd also fills the holes that a copy has left in its last segment.
+  for (const DirectoryEntry& entry : *names | std::views::reverse) {
+    if (!raftlog::ParseSegmentName(entry.name)) continue;
+    const auto last = data.Open(JoinPath(etcd::kLogDirectory, entry.name));
+    if (last) needed += (*last)->size() - std::min((*last)->size(), (*last)->allocated());
+    break;
+  }
+  return needed;
+}
+
 Steps FreeDiskStep(const Target& target, const FileView& machine) {
+  if (target.volume != nullptr) return {};
   const auto free = std::min(target.data->FreeSpaceAt("member/snap/db").value_or(kSegment),
                              target.data->FreeSpaceAt("member/wal").value_or(kSegment));
   if (free >= kSegment) return {};
@@ -46,7 +67,6 @@ Steps FreeDiskStep(const Target& target, const FileView& machine) {
                                           "only {} is free, and etcd exits if "
                                           "it cannot allocate {}",
                                           FormatSize(free), FormatSize(kSegment))}};
-  if (target.volume != nullptr) return steps;
   const std::uint64_t storage = target.data->StorageOf("member");
   for (const Spare& spare : kSpares) {
     if (machine.StorageOf(spare.path) != storage) continue;

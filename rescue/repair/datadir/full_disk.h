@@ -7,8 +7,19 @@
 
 namespace rescue::datadir {
 
-// Returns the steps that free space, or none if there is enough. `machine` is the node's root, as
-// MachineFiles() gives it.
+// etcd takes this file for the next WAL segment when it starts, and allocates what it lacks.
+inline constexpr std::string_view kSpareSegment = "member/wal/0.tmp";
+
+// What a plan leaves of the space that etcd has allocated already.
+struct KeptFiles {
+  bool last_segment = true;
+  bool spare_segment = true;
+};
+// Returns the free space that etcd needs to start and to accept writes.
+std::uint64_t SpaceToStart(const FileView& data, KeptFiles kept = {});
+
+// Returns the steps that free space on this machine, or none if there is enough. `machine` is the
+// node's root, as MachineFiles() gives it.
 Steps FreeDiskStep(const Target& target, const FileView& machine);
 
 }  // namespace rescue::datadir

@@ -52,6 +52,11 @@ void SayBoot(const Outcome& outcome, Lines& lines) {
   for (const auto& why : boot.because) lines.push_back({"WARNING", "NOT SAFE TO BOOT: " + why});
 }
 
+void SayPreparation(const Outcome& outcome, Lines& lines) {
+  if (!outcome.disk) return;
+  std::ranges::move(PreparationLines(outcome.disk->preparation), std::back_inserter(lines));
+}
+
 void SayRefusal(const Outcome& outcome, Lines& lines) {
   if (const auto& compaction = outcome.plan->compaction) {
     lines.push_back({"database", DescribeCompaction(*compaction)});
@@ -86,7 +91,6 @@ void SayFormer(const Outcome& outcome, const NextCommands& next, Lines& lines) {
   if (steps.empty()) return;
   lines.push_back({"rescued", FormatTime(outcome.former->written_at)});
   if (!next.report.empty()) lines.push_back({"report", next.report, true});
-  if (outcome.disk && outcome.disk->boot.answer == BootSafety::Answer::kNo) SayBoot(outcome, lines);
   SayNumberedSteps(UpToUnsafeBoot(outcome, steps), lines);
 }
 
@@ -148,10 +152,16 @@ void SayDoubts(const causes::ApplyPermit& members, Lines& lines) {
                 : "")});
 }
 
+// The disk is full, and only the consent to delete files is missing.
+bool OffersDeletion(const Outcome& outcome) {
+  return outcome.disk && outcome.disk->preparation.full &&
+         outcome.disk->preparation.full->disposable_files > 0 && !outcome.options.remove_disposable;
+}
+
 void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& next, Lines& lines) {
   const etcd::Plan& plan = *outcome.plan;
   const std::string survivor = SurvivorOf(outcome);
-  if (HasOtherTrouble(outcome)) {
+  if (HasOtherTrouble(outcome) && !outcome.prepares_disk()) {
     lines = CauseLines(*outcome.diagnosis);
     lines.push_back(
         {"plan", survivor + " is already a single-member cluster, so a rescue has nothing to do"});
@@ -159,13 +169,24 @@ void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& nex
     return SayCure(outcome.diagnosis->first(), lines);
   }
   if (plan.nothing_to_do()) {
+    const bool prepares = outcome.prepares_disk();
+    const bool is_unsafe = outcome.disk && outcome.disk->boot.answer == BootSafety::Answer::kNo;
     lines.push_back(
-        {"", survivor + " is already a single-member cluster: there is nothing to do."});
+        {"", fmt::format("{} is already a single-member cluster: {}.", survivor,
+                         prepares ? "only its disk is changed" : "there is nothing to do")});
+    SayPreparation(outcome, lines);
     List(lines, "lost", plan.lost);
     List(lines, "warning", plan.warnings);
     SayCause(outcome, lines);
     SayRefusal(outcome, lines);
-    return SayFormer(outcome, next, lines);
+    if (outcome.disk) SaySteps("WARNING", outcome.full_disk, lines);
+    if (prepares || is_unsafe) SayBoot(outcome, lines);
+    if (command != Command::kPlan || next.apply.empty() ||
+        (!prepares && !OffersDeletion(outcome))) {
+      return SayFormer(outcome, next, lines);
+    }
+    lines.push_back({NextLabel(outcome.options), next.apply + AddedFlags(outcome), true});
+    return;
   }
   lines.push_back({"", fmt::format("{} can be {} as a single-member cluster{}.", survivor,
                                    plan.compaction ? "compacted and run" : "recovered",
@@ -182,6 +203,7 @@ void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& nex
   SaySteps("WARNING", outcome.full_disk, lines);
   SayBackup(outcome, lines);
   std::ranges::move(PlanSummary(outcome), std::back_inserter(lines));
+  SayPreparation(outcome, lines);
   List(lines, "warning", warnings);
   SayBoot(outcome, lines);
   SayDoubts(members, lines);
@@ -223,6 +245,7 @@ void AnswerApply(const Outcome& outcome, const NextCommands& next, Lines& lines)
                                           outcome.leads == true ? "; etcd is running again" : "")});
   SayRefusal(outcome, lines);
   SayBackup(outcome, lines);
+  SayPreparation(outcome, lines);
   // Before the steps: without the old keys an API server would start, and read no Secret.
   if (outcome.built) List(lines, "warning", outcome.built->notes);
   List(lines, "warning", outcome.lasting_warnings);
@@ -268,6 +291,7 @@ void AnswerInspect(const Outcome& outcome, const NextCommands& next, Lines& line
       {lines.empty() ? "" : "data",
        fmt::format("{}; {}.", what, damage.empty() ? "no corruption found" : "CORRUPT")});
   List(lines, "corrupt", damage);
+  SayPreparation(outcome, lines);
   if (findings.last_written != 0) {
     lines.push_back({"modified", fmt::format("{} (file modification time; copying can reset it)",
                                              FormatTime(findings.last_written))});
@@ -380,12 +404,13 @@ const char* NextLabel(const etcd::PlanOptions& options) {
 }
 
 std::string AddedFlags(const Outcome& outcome) {
-  if (!outcome.added.empty()) return " " + outcome.added;
+  std::string deletion = OffersDeletion(outcome) ? " --remove-disposable" : "";
+  if (!outcome.added.empty()) return " " + outcome.added + deletion;
   const auto& advice = outcome.advice;
-  if (!advice || !advice->recommended) return {};
+  if (!advice || !advice->recommended) return deletion;
   // What apply does by itself need not be said.
   const auto& way = advice->alternatives[*advice->recommended];
-  return way.is_default() ? "" : " " + way.flags.text();
+  return (way.is_default() ? "" : " " + way.flags.text()) + deletion;
 }
 
 }  // namespace rescue::report

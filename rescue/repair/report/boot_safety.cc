@@ -15,6 +15,18 @@ void AddVolumeObjections(const BootQuestion& question, std::vector<std::string>&
         "empty file system",
         question.file_system.empty() ? "no file system" : question.file_system));
   }
+  if (question.file_system == "ext4" && !question.failed_probe.empty()) {
+    because.push_back(fmt::format(
+        "the node cannot identify the file system at boot, because {}; rescue another member's "
+        "disk, or an earlier snapshot of this one",
+        question.failed_probe));
+  }
+  if (question.has_uninitialized_end) {
+    because.emplace_back(
+        "the disk is larger than its file system, and the node cannot read the new sectors at "
+        "boot; a rescue initializes them");
+  }
+  if (!question.lack_of_space.empty()) because.push_back(question.lack_of_space);
   if (question.layout != nullptr && !question.layout->kind->checks_disk) {
     because.push_back(fmt::format(
         "the volume has the {} directory layout instead of Constellation's, so the node would "
@@ -67,6 +79,10 @@ BootSafety JudgeBoot(const BootQuestion& question) {
   }
   safety.because = disk::NodeObjections(*question.header);
   if (opened) AddVolumeObjections(question, safety.because);
+  if (safety.because.empty() && question.awaits_preparation) {
+    safety.because.emplace_back("the disk is checked again after the rescue has prepared it");
+    return safety;
+  }
   safety.answer = safety.because.empty() ? BootSafety::Answer::kYes : BootSafety::Answer::kNo;
   return safety;
 }

@@ -36,7 +36,11 @@ struct BootQuestion {
   std::string file_system;  // "" when none is recognised
   const node::Layout* layout = nullptr;
   const node::NodeState* node_state = nullptr;
-  std::string unfinished_journal;  // of an apply that was interrupted
+  std::string unfinished_journal;      // of an apply that was interrupted
+  std::string failed_probe;            // disk::Volume::failed_probe()
+  std::string lack_of_space;           // why etcd cannot start, and what to do
+  bool has_uninitialized_end = false;  // it is a larger copy, and this run does not change that
+  bool awaits_preparation = false;     // the answer would hold only after an apply
 };
 
 // "Not judged" for disks of other nodes: their rules are not known.

@@ -87,11 +87,12 @@ void AddFormerNames(const DiskFacts& facts, json& document) {
 }
 
 std::string_view BasisText(BootSafety::Basis basis) {
-  return WordFor(
-      basis, {"only the LUKS header was checked", "only the LUKS header was checked",
-              "the LUKS header, token, file system and node state meet the node's requirements",
-              "checked again after closing the disk: the LUKS header, token, file system and node "
-              "state meet the node's requirements"});
+  return WordFor(basis, {"only the LUKS header was checked", "only the LUKS header was checked",
+                         "the LUKS header, token, file system, free space and node state meet the "
+                         "node's requirements",
+                         "checked again after closing the disk: the LUKS header, token, file "
+                         "system, free space and node "
+                         "state meet the node's requirements"});
 }
 
 }  // namespace
@@ -137,6 +138,10 @@ json ToJson(const DiskFacts& facts) {
   if (facts.key_slot >= 0) document["key_slot"] = facts.key_slot;
   if (facts.token >= 0) document["token"] = facts.token;
   if (!facts.file_system.empty()) document["file_system"] = facts.file_system;
+  const DiskPreparation& preparation = facts.preparation;
+  if (preparation.changes_disk() || preparation.full || !preparation.corrupt.empty()) {
+    document["preparation"] = ToJson(preparation);
+  }
   AddFormerNames(facts, document);
   return document;
 }
@@ -159,6 +164,7 @@ std::vector<AnswerLine> Details(const DiskFacts& facts) {
   for (const auto& finding : facts.findings) {
     Row(lines, std::exchange(label, ""), "{}: {}", finding.code, finding.text);
   }
+  std::ranges::move(PreparationDetails(facts.preparation), std::back_inserter(lines));
   List(lines, "warning", facts.warnings);
   return lines;
 }

@@ -11,6 +11,7 @@
 #include "rescue/etcd/inspect/compare_members.h"
 #include "rescue/etcd/plan/plan.h"
 #include "rescue/repair/report/boot_safety.h"
+#include "rescue/repair/report/disk_preparation.h"
 #include "rescue/repair/report/markdown.h"
 #include "rescue/unlock/disk/volume.h"
 
@@ -67,6 +68,7 @@ struct DiskFacts {
   int token = -1;           // that opened it
   std::string file_system;  // "": not opened
   BootSafety boot;
+  DiskPreparation preparation;
   std::vector<std::string> warnings;
 };
 
@@ -161,9 +163,11 @@ struct Outcome : Opened, Site, Verified, Undone, Diagnosed, Closed {
   std::vector<StageTime> stages;
   std::vector<Outcome> others;  // of the disk's other etcd instances, such as the one for events
 
+  bool prepares_disk() const { return disk && disk->preparation.changes_disk(); }
   // There is a plan, and it writes nothing.
   bool nothing_to_do() const {
-    return plan && plan->nothing_to_do() && std::ranges::all_of(others, &Outcome::nothing_to_do);
+    return plan && plan->nothing_to_do() && !prepares_disk() &&
+           std::ranges::all_of(others, &Outcome::nothing_to_do);
   }
 };
 

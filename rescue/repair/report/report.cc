@@ -82,7 +82,7 @@ std::string BackendText(const etcd::Findings& findings) {
       text += fmt::format("; CORRUPT: {} in {}",
                           Plural(check->problem_count, "# problem", "# problems"),
                           Plural(check->pages, "# page", "# pages"));
-    } else if (!findings.recovery.cause.empty()) {
+    } else if (findings.recovery.is_corrupt()) {
       // Without a check of the original, the pages that were checked are the recovered ones.
       text += "; CORRUPT";
     } else if (has_damage) {

@@ -2,6 +2,7 @@
 
 #include "rescue/common/base/exception.h"
 #include "rescue/repair/report/disk.h"
+#include "rescue/repair/report/image_hints.h"
 #include "rescue/repair/report/report.h"
 #include "rescue/repair/rpc/console_rights.h"
 #include "rescue/unlock/secret/age.h"
@@ -362,7 +363,8 @@ Answer Service::Find() {
 
 Answer Service::Do(const session::Request& request, session::Observer& observer) {
   session::Outcome outcome;
-  const Status status = NotCancelled(hooks_.job.run(request, observer, outcome));
+  Status status = NotCancelled(hooks_.job.run(request, observer, outcome));
+  if (!status && hooks_.job.is_in_image) status = Fail(report::ForRescueImage(status.error()));
   json result = report::ToJson(request.command, outcome, status);
   if (!status) {
     return std::unexpected<RpcError>(

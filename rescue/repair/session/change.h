@@ -16,13 +16,13 @@ class Change {
 
   virtual Result<std::string> Inspect(const Context& context, const Place& place,
                                       Inspected& result) = 0;
-  virtual Result<std::string> Plan(const Context& context, const Place& place, Planned& result) = 0;
+  virtual Result<std::string> Plan(const Context& context, Place& place, Planned& result) = 0;
   // False if the new data is instead verified while it is built, before any old data is moved.
   virtual bool IsRehearsed(const Request& /*request*/) const { return true; }
   virtual Result<std::string> Rehearse(const Context& context, const Place& place,
                                        Rehearsed& result) = 0;
   // For data that was reopened. Error: kRefused "plan-stale" if the plan is no longer the same.
-  virtual Status PlanAgain(const Context& context, const Place& place, Rehearsed& result) = 0;
+  virtual Status PlanAgain(const Context& context, Place& place, Rehearsed& result) = 0;
   // Hands the plan to edit::Apply, which writes the undo journal and then the data.
   virtual Result<std::string> Apply(const Context& context, const Place& place,
                                     Applied& result) = 0;

@@ -6,9 +6,6 @@
 namespace rescue::session {
 namespace {
 
-// The executor rounds the journal up to whole blocks, and adds two for its directory.
-constexpr std::uint64_t kJournalOverhead = 12 * kKiB;
-
 std::string HowToMakeRoom(const datadir::Target& target) {
   const std::string earlier = JoinPath("member", etcd::kBeforeCompaction);
   return fmt::format(
@@ -34,8 +31,7 @@ Status CheckRoomForCompaction(const datadir::Target& target, const etcd::Plan& p
   const std::uint64_t journal_storage = target.journal.files->StorageOf(target.journal.directory);
   for (const edit::Growth& growth : need.growth) {
     const std::uint64_t needed =
-        growth.bytes +
-        (growth.storage == journal_storage ? need.journal_bytes + kJournalOverhead : 0);
+        growth.bytes + (growth.storage == journal_storage ? need.journal_storage() : 0);
     ASSIGN_OR_RETURN(const std::uint64_t free, target.data->FreeSpaceAt(growth.path));
     if (needed <= free) continue;
     return Fail(ErrorKind::kRefused, "no-space",

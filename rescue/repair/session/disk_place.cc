@@ -4,6 +4,7 @@
 #include "rescue/common/base/linked_files.h"
 #include "rescue/repair/report/disk.h"
 #include "rescue/repair/session/attached_disks.h"
+#include "rescue/repair/session/disk_preparer.h"
 #include "rescue/repair/session/node_root.h"
 #include "rescue/repair/session/place.h"
 #include "rescue/repair/session/unlock.h"
@@ -51,16 +52,25 @@ Result<std::vector<disk::FoundDisk>> FindInTime(const DiskRequest& request,
 
 class Disk final : public Place {
  public:
-  explicit Disk(const Context& context) : Place(context), attached_(context) {}
+  explicit Disk(const Context& context)
+      : Place(context), attached_(context), preparer_(context.request) {}
 
   Status Find() override;
   Status OpenToRead() override;
+  Result<bool> MakeRoom(const RoomWanted& wanted) override {
+    return preparer_.MakeRoom(*volume_, target_, wanted);
+  }
+  Status Review(Rehearsed& rehearsed) override {
+    return preparer_.Review(*volume_, target_, rehearsed);
+  }
   Status WeighOtherDisks(Planned& planned) override { return attached_.Weigh(planned); }
   void RestateLosses(etcd::Plan& plan) const override { attached_.AddLossesTo(plan); }
   Result<bool> OpenToWrite(const etcd::Plan* plan) override;
   Status SwitchTo(const Request& request) override;
   Status Close(Status done, const etcd::Plan* plan, report::Closed& result) override;
   report::Opened facts() const override;
+  report::Site Describe(const etcd::Plan* plan) const override;
+  bool needs_preparation() const override { return preparer_.facts().changes_disk(); }
   bool is_scratch() const override { return access_ == disk::Access::kScratchView; }
 
  private:
@@ -104,6 +114,7 @@ class Disk final : public Place {
   const DiskRequest& asked() const { return attached_.unlocking(); }
 
   AttachedDisks attached_;
+  DiskPreparer preparer_;
   std::optional<DiskFacts> facts_;
   disk::FoundDisk found_;
   // The first is the one that the volume lies on, or several: a group's disks may each be encrypted.
@@ -131,6 +142,7 @@ Status Disk::OpenToRead() {
 // An overlay is never made writable: it is closed, and the disk itself is opened.
 Result<bool> Disk::OpenToWrite(const etcd::Plan* /*plan*/) {
   if (volume_) {
+    RETURN_IF_ERROR(preparer_.CheckConfirmed());
     RETURN_IF_ERROR(BeginWriting(context_));
     RETURN_IF_ERROR(CloseVolume());
     RETURN_IF_ERROR(Open(disk::Access::kReadWrite));
@@ -191,7 +203,7 @@ Status Disk::CheckConsent() {
   if (!found_.read_only) return {};
   return Fail(ErrorKind::kRefused, "disk-read-only",
               fmt::format("cannot write to {}: the disk is read-only", found_.path),
-              "attach the disk read-write, or run plan to see what would be changed");
+              "attach the disk again as read-write, or attach a writable copy of it");
 }
 
 Status Disk::Take(const std::vector<disk::FoundDisk>& disks, bool beside) {
@@ -348,10 +360,11 @@ Status Disk::SwitchTo(const Request& request) {
   ASSIGN_OR_RETURN(target_, std::move(opened));
   target_.name = found_.path;
   if (!request.disk_words.empty()) target_.argument = request.disk_words;
-  if (access_ != disk::Access::kReadWrite) return {};
-  ASSIGN_OR_RETURN(lock_,
-                   datadir::DataLock::Take(target_.places, datadir::DataLock::Kind::kExclusive));
-  return {};
+  if (access_ == disk::Access::kReadWrite) {
+    ASSIGN_OR_RETURN(lock_,
+                     datadir::DataLock::Take(target_.places, datadir::DataLock::Kind::kExclusive));
+  }
+  return preparer_.Attach(*volume_, target_, access_);
 }
 
 Status Disk::AskItsNode() {
@@ -383,6 +396,13 @@ BootQuestion Disk::AskBoot(BootSafety::Basis basis) const {
   question.profile = asked().policy.profile;
   question.basis = basis;
   question.damage = found_.damage;
+  question.unfinished_journal = Unfinished();
+  question.failed_probe = volume_->failed_probe();
+  question.lack_of_space = preparer_.DescribeShortage(*volume_, target_);
+  if (access_ != disk::Access::kReadWrite) {
+    question.awaits_preparation = needs_preparation() || !preparer_.facts().corrupt.empty();
+    question.has_uninitialized_end = volume_->initialized_bytes() > 0 && !needs_preparation();
+  }
   return question;
 }
 
@@ -396,13 +416,23 @@ BootSafety Disk::JudgeOpenVolume() const {
   question.file_system = volume_->file_system();
   question.layout = &target_.node->layout;
   question.node_state = &target_.node->node_state;
-  question.unfinished_journal = Unfinished();
   return JudgeBoot(question);
+}
+
+// Where the node's boot is judged, that verdict names a lack of space.
+report::Site Disk::Describe(const etcd::Plan* plan) const {
+  report::Site site = Place::Describe(plan);
+  std::string shortage = preparer_.DescribeShortage(*volume_, target_);
+  if (!shortage.empty() && JudgeOpenVolume().answer != BootSafety::Answer::kNo) {
+    site.full_disk = {{.sentence = std::move(shortage)}};
+  }
+  return site;
 }
 
 report::Opened Disk::facts() const {
   report::Opened opened;
   opened.disk = facts_;
+  if (opened.disk) opened.disk->preparation = preparer_.facts();
   if (target_.data) opened.disk->boot = JudgeOpenVolume();
   return opened;
 }
@@ -426,8 +456,8 @@ Result<std::string> Disk::CloseAndJudge(report::Closed& result) {
   const auto node_state = node::ReadNodeState(volume_->files(), layout);
   BootQuestion question = AskBoot(BootSafety::Basis::kClosedDisk);
   question.layout = &layout;
-  question.unfinished_journal = Unfinished();
   ASSIGN_OR_RETURN(const disk::CloseReport report, CloseVolume());
+  question.failed_probe = report.failed_probe;
   result.closed = report;
   const bool encrypted = header() != nullptr;
   const auto after = encrypted ? disk::ReadHeader(found_) : Result<disk::Header>();
@@ -454,6 +484,7 @@ Status Disk::Close(Status done, const etcd::Plan* /*plan*/, report::Closed& resu
   if (!volume_) return done;
   if (done) return context_.Do(Stage::kClose, [&] { return CloseAndJudge(result); });
   Error error = std::move(done).error();
+  if (target_.data) error = preparer_.Explain(*volume_, target_, std::move(error));
   if (const auto view = volume_->CheckView(); !view) error = view.error();
   auto report = CloseVolume();
   if (report) {

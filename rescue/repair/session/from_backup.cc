@@ -61,13 +61,13 @@ class FromElsewhere final : public Change {
  public:
   Result<std::string> Inspect(const Context& context, const Place& place,
                               Inspected& result) override;
-  Result<std::string> Plan(const Context& context, const Place& place, Planned& result) override;
+  Result<std::string> Plan(const Context& context, Place& place, Planned& result) override;
   bool IsRehearsed(const Request& request) const override {
     return request.command != Command::kApply || request.confirm;
   }
   Result<std::string> Rehearse(const Context& context, const Place& place,
                                Rehearsed& result) override;
-  Status PlanAgain(const Context& context, const Place& place, Rehearsed& result) override {
+  Status PlanAgain(const Context& context, Place& place, Rehearsed& result) override {
     const std::string expected = result.plan->fingerprint;
     // Only a data directory can have been written to meanwhile.
     if (place.target().volume == nullptr) {
@@ -91,7 +91,7 @@ class FromElsewhere final : public Change {
                     const etcd::Findings* old);
   void ReadBackupKeys(const Request& request, const datadir::Target& target,
                       const etcd::Findings* old);
-  Status CheckRoom(const datadir::Target& target) const;
+  Status CheckRoom(Place& place) const;
   std::string PlanText() const;
   // What is said of a survivor, too; and of which kind of node it is.
   void TakeRestored(const datadir::Target& target, const etcd::Findings& restored,
@@ -99,6 +99,7 @@ class FromElsewhere final : public Change {
 
   std::optional<OpenBackups> elsewhere_;  // when it is not on the survivor's own disk
   bool is_on_volume_ = false;
+  std::string unreadable_;  // why the member that is replaced could not be read
   std::optional<backup::MemberBase> member_base_;  // if the source is another member's database
   backup::Source source_;
   backup::RestorePlan restore_;
@@ -116,10 +117,21 @@ Result<std::string> FromElsewhere::Inspect(const Context& context, const Place& 
     return std::string("the data directory contains no member data");
   }
   auto text = InspectMember(context, target, result);
+  // On an attached disk, the operator cannot move the member away. It is set aside as it is.
+  const bool may_skip = target.volume != nullptr && context.request.change.options.accept_loss;
+  if (!text && may_skip && IsReadError(text.error())) text = InspectMember(context, target, result);
   if (text) return text;
   Error error = std::move(text).error();
   if (error.kind == ErrorKind::kDataDamaged) return std::move(error.message);
-  if (IsReadError(error)) {
+  if (IsReadError(error) && may_skip) {
+    unreadable_ = std::move(error.message);
+    return unreadable_;
+  }
+  if (IsReadError(error) && target.volume != nullptr) {
+    error.hint = Offer(
+        "try again[; if the error persists, add <--accept-loss> to restore without reading the "
+        "old data]");
+  } else if (IsReadError(error)) {
     error.hint = Offer(
         "try again; if the error persists, move member/ away[ and identify this member with "
         "<--name> and <--peer-url>]");
@@ -201,8 +213,10 @@ void FromElsewhere::ReadBackupKeys(const Request& request, const datadir::Target
 }
 
 // The new member is built beside the old one, which goes only when the new one is proven.
-Status FromElsewhere::CheckRoom(const datadir::Target& target) const {
+Status FromElsewhere::CheckRoom(Place& place) const {
+  const datadir::Target& target = place.target();
   const std::uint64_t needed = restore_.bytes + kSmallestPage * 16;
+  RETURN_IF_ERROR(place.MakeRoom({needed, {.last_segment = false, .spare_segment = false}}));
   ASSIGN_OR_RETURN(const std::uint64_t free, target.data->FreeSpaceAt("member"));
   if (needed <= free) return {};
   const etcd::PlanOptions& member = restore_.options;
@@ -231,8 +245,7 @@ std::string FromElsewhere::PlanText() const {
       keeps_old ? "the old member directory is kept" : "there is no old member directory");
 }
 
-Result<std::string> FromElsewhere::Plan(const Context& context, const Place& place,
-                                        Planned& result) {
+Result<std::string> FromElsewhere::Plan(const Context& context, Place& place, Planned& result) {
   const datadir::Target& target = place.target();
   std::optional<etcd::Plan> finish;
   RETURN_IF_ERROR(datadir::RefuseUnfinished(target, &finish));
@@ -302,8 +315,14 @@ Result<std::string> FromElsewhere::Plan(const Context& context, const Place& pla
         "nothing to do: this backup has already been restored with this cluster token");
   }
   WarnAboutClock(target, source_.moment.at, plan);
+  if (!unreadable_.empty()) {
+    plan.warnings.emplace_back(fmt::format(
+        "the old data cannot be read, and may be newer than the backup ({}). It is kept; if the "
+        "error may pass, try a rescue again first",
+        unreadable_));
+  }
   RETURN_IF_ERROR(PrepareForNode(target, plan));
-  RETURN_IF_ERROR(CheckRoom(target));
+  RETURN_IF_ERROR(CheckRoom(place));
   RETURN_IF_ERROR(CheckMemory(source_));
   etcd::PlanOptions& said = result.options = context.request.change.options;
   said.bump_revision = restore_.options.bump_revision;

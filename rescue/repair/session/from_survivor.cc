@@ -10,6 +10,7 @@
 #include "rescue/repair/session/bump_basis.h"
 #include "rescue/repair/session/change.h"
 #include "rescue/repair/session/compaction_checks.h"
+#include "rescue/repair/session/disk_preparer.h"
 #include "rescue/repair/session/locked_build.h"
 #include "rescue/repair/session/survivors.h"
 
@@ -90,9 +91,17 @@ Result<bool> HasRoomFor(const datadir::Target& target, const etcd::Plan& plan) {
 
 // Where there is no room, the old log has to go first, or the revision stays as it is. `options` say
 // then what was planned.
-Result<etcd::Plan> MakePlanThatFits(const datadir::Target& target, const etcd::Findings& findings,
+Result<etcd::Plan> MakePlanThatFits(Place& place, const etcd::Findings& findings,
                                     etcd::PlanOptions& options) {
+  const datadir::Target& target = place.target();
   ASSIGN_OR_RETURN(auto plan, etcd::MakePlan(*target.data, findings, options));
+  if (target.volume != nullptr) {
+    ASSIGN_OR_RETURN(const RoomWanted wanted, RoomFor(target, plan));
+    ASSIGN_OR_RETURN(const bool has_deleted, place.MakeRoom(wanted));
+    if (has_deleted) {
+      ASSIGN_OR_RETURN(plan, etcd::MakePlan(*target.data, findings, options));
+    }
+  }
   if (options.compact) return plan;  // The new database needs far more than could be saved.
   const bool restores = options.strategy == etcd::Strategy::kRestore;
   if (restores ? options.tight_space : options.bump_revision.has_value()) return plan;
@@ -140,12 +149,12 @@ class FromItself final : public Change {
                               Inspected& result) override {
     return InspectMember(context, place.target(), result);
   }
-  Result<std::string> Plan(const Context& context, const Place& place, Planned& result) override;
+  Result<std::string> Plan(const Context& context, Place& place, Planned& result) override;
   Result<std::string> Rehearse(const Context& /*context*/, const Place& place,
                                Rehearsed& result) override {
     return RehearsePlan(place.target(), *result.findings, *result.plan, result);
   }
-  Status PlanAgain(const Context& context, const Place& place, Rehearsed& result) override;
+  Status PlanAgain(const Context& context, Place& place, Rehearsed& result) override;
   Result<std::string> Apply(const Context& context, const Place& place, Applied& result) override;
 
  private:
@@ -158,7 +167,7 @@ class FromItself final : public Change {
   UniqueFd new_database_lock_;
 };
 
-Result<std::string> FromItself::Plan(const Context& context, const Place& place, Planned& result) {
+Result<std::string> FromItself::Plan(const Context& context, Place& place, Planned& result) {
   const datadir::Target& target = place.target();
   const etcd::Findings& findings = *result.findings;
   std::optional<etcd::Plan> finish;
@@ -174,8 +183,8 @@ Result<std::string> FromItself::Plan(const Context& context, const Place& place,
       Follow(*advice, said);
     }
   }
-  auto made = finish ? Result<etcd::Plan>(*std::move(finish))
-                     : MakePlanThatFits(target, findings, options_);
+  auto made =
+      finish ? Result<etcd::Plan>(*std::move(finish)) : MakePlanThatFits(place, findings, options_);
   if (!made) {
     if (!advice) {
       ASSIGN_OR_RETURN(advice, etcd::Advise(*target.data, findings, options_));
@@ -221,7 +230,7 @@ Result<std::string> FromItself::RehearsePlan(const datadir::Target& target,
                      findings.StartingRelease(), Hex16(verdict.self));
 }
 
-Status FromItself::PlanAgain(const Context& context, const Place& place, Rehearsed& result) {
+Status FromItself::PlanAgain(const Context& context, Place& place, Rehearsed& result) {
   const datadir::Target& target = place.target();
   const etcd::Plan expected = *result.plan;
   // The pages are the same as they were. Where some are damaged, what can be had of them again is

@@ -146,7 +146,7 @@ constexpr Option kOptions[] = {
      "bump the revision by this amount; 0 disables the bump",
      [](Request& request) -> Slot { return &request.change.options.bump_revision; }},
     {"mark-compacted", "mark-compacted", "", kExpertsPlan | kForInitialize,
-     "with --bump-revision, mark older revisions as compacted, so that watchers relist",
+     "with --bump-revision, mark older revisions as compacted, so that clients resync",
      [](Request& request) -> Slot { return &request.change.options.mark_compacted; }},
     {"clear-alarms", "clear-alarms", "", kExpertsPlan,
      "clear all alarms, including those of lost members",
@@ -201,6 +201,12 @@ constexpr Option kOptions[] = {
     {"accept-loss", "accept-loss", "", kOfPlan, "accept the data loss that the plan reports",
      [](Request& request) -> Slot { return &request.change.options.accept_loss; }, "",
      "all keys and writes that the plan reports as lost are gone from this member"},
+    {"remove-disposable", "remove-disposable", "", kExpertsPlan,
+     "with --disk, if the file system is full, delete logs, package caches and crash dumps until "
+     "etcd can start; the plan lists them",
+     [](Request& request) -> Slot { return &request.change.options.remove_disposable; },
+     "if the disk is full, delete logs, package caches and crash dumps until etcd can start",
+     "logs that you still need are gone, and undo does not restore them"},
     {"no-take-over", "", "", kExpertsPlan,
      "fail if etcd is running; by default, an etcd with no connected peer is killed with SIGKILL "
      "before the data is changed",

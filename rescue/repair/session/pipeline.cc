@@ -23,8 +23,10 @@ Status Rescue(Session& session) {
     return Rehearse(instance, std::move(planned));
   };
   ASSIGN_OR_RETURN(std::vector<Rehearsed> rehearsed, unlocked.PrepareEach(prepare));
+  // Planning has shown how a disk has to be prepared.
+  if (session.context.request.disk) PublishPlace(session.context, *found, /*plan=*/nullptr);
 
-  if (!IsToBeWritten(session.context.request, rehearsed)) return {};
+  if (!IsToBeWritten(session.context.request, *found, rehearsed)) return {};
   RETURN_IF_ERROR(Confirm(unlocked, rehearsed));
 
   // From here on the data changes, behind an undo journal.

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "rescue/repair/session/context.h"
+#include "rescue/repair/session/free_space.h"
 
 namespace rescue::session {
 
@@ -23,6 +24,11 @@ class Place {
   virtual Status Read(const std::function<Status(const Context& context)>& read) {
     return read(context_);
   }
+  // Frees the space that a plan and etcd's start need, if the place can and may. Returns true if it
+  // has deleted files, so that the plan has to be made again.
+  virtual Result<bool> MakeRoom(const RoomWanted& /*wanted*/) { return false; }
+  // Refuses a plan that the place cannot take, and gets ready for its rehearsal.
+  virtual Status Review(Rehearsed& /*rehearsed*/) { return {}; }
   // Adds the writes that only other attached disks have to the plan's loss. Error: kRefused
   // "better-copy" unless that loss is accepted.
   virtual Status WeighOtherDisks(Planned& /*planned*/) { return {}; }
@@ -46,6 +52,8 @@ class Place {
   virtual report::Opened facts() const = 0;
   // `plan` is null before there is one.
   virtual report::Site Describe(const etcd::Plan* plan) const;
+  // Whether OpenToWrite changes something that is worth an apply, even without a plan's edits.
+  virtual bool needs_preparation() const { return false; }
   // Whether writes go to an overlay in memory, so that a plan can be tried out.
   virtual bool is_scratch() const { return false; }
   virtual bool is_etcd_running() const { return false; }

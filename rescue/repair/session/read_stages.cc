@@ -91,6 +91,7 @@ Result<Rehearsed> Rehearse(const Instance& instance, Planned planned) {
   const Context& context = instance.context;
   ApplyGate& gate = instance.gate;
   return context.Extend<Rehearsed>(std::move(planned), [&](Rehearsed& result) -> Status {
+    RETURN_IF_ERROR(instance.place.Review(result));
     if (instance.change.IsRehearsed(context.request)) {
       RETURN_IF_ERROR(
           context.Do(Stage::kRehearse, [&] { return RehearseChange(instance, result); }));
@@ -100,7 +101,7 @@ Result<Rehearsed> Rehearse(const Instance& instance, Planned planned) {
       RETURN_IF_ERROR(gate.Check(context.request, instance.target(), result));
       gate.AddMembersOfBackup(result.plan->removed);
     }
-    result.apply_refusal = gate.apply_refusal();
+    if (gate.apply_refusal()) result.apply_refusal = gate.apply_refusal();
     AddMemberWarnings(context.request, gate.permit(), result);
     if (!instance.is_first) return {};
     if (result.plan->nothing_to_do()) result.former = ReadLastReport(instance.target().journal);

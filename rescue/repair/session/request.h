@@ -51,6 +51,10 @@ struct ChangeRequest {
   // When an etcd without a leader runs on the data directory: refuse, instead of planning beside it
   // and ending it for an apply (live/local/local_etcd.h), which only strategy force-new-cluster does.
   bool leave_running = false;
+  // The interface shows the plan's DiskPreparation and asks for consent itself, so no option has to
+  // give it. kApply then needs the preparation's fingerprint.
+  bool shows_preparation = false;
+  std::string confirmed_preparation = {};
   bool keep_report = true;  // beside the journal, after an apply
 
   bool operator==(const ChangeRequest&) const = default;
@@ -69,6 +73,8 @@ struct DiskRequest {
   // Open a data directory without member/, as a restore from a backup always does. If the directory
   // itself is gone, it is created on the copy-on-write overlay.
   bool may_be_emptied = false;
+  // Of kReadOnlyTask: sectors that fail their integrity check read as zeros (corrupt_sectors.h).
+  bool reads_corrupt_sectors = false;
   disk::HeaderPolicy policy;
   // Where its secret comes from, of which an interface makes `secret`: that is asked only when the
   // disk is to be unlocked.

@@ -26,8 +26,8 @@ Result<Rehearsed> Rehearse(const Instance& instance, Planned planned);
 
 // ---- write_stages.cc ----
 
-// Whether the request is an apply, and any of the plans changes anything.
-bool IsToBeWritten(const Request& request, const std::vector<Rehearsed>& plans);
+// Whether the request is an apply, and the place or any of the plans changes anything.
+bool IsToBeWritten(const Request& request, const Place& place, const std::vector<Rehearsed>& plans);
 // Asks the operator if the interface can, and then checks the other members again.
 Status Confirm(const Instances& unlocked, const std::vector<Rehearsed>& plans);
 // Writes the undo journal, and then the edits.

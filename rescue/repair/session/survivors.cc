@@ -84,6 +84,7 @@ Status Opener::Open(std::size_t next) {
   }
   Request request = requests_[next];
   request.command = Command::kReadOnlyTask;
+  if (request.disk) request.disk->reads_corrupt_sectors = true;
   request.look = [this, next](const datadir::Target& target) { return Look(next, target); };
   return Run(request, observer_, outcomes_[next]);
 }

@@ -43,9 +43,11 @@ void PublishSiteAfter(const Instance& instance, const Verified& verified) {
 
 }  // namespace
 
-bool IsToBeWritten(const Request& request, const std::vector<Rehearsed>& plans) {
+bool IsToBeWritten(const Request& request, const Place& place,
+                   const std::vector<Rehearsed>& plans) {
   const auto writes = [](const Rehearsed& one) { return !one.plan->nothing_to_do(); };
-  return request.command == Command::kApply && std::ranges::any_of(plans, writes);
+  return request.command == Command::kApply &&
+         (place.needs_preparation() || std::ranges::any_of(plans, writes));
 }
 
 Status Confirm(const Instances& unlocked, const std::vector<Rehearsed>& plans) {

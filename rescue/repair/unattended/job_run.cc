@@ -2,6 +2,7 @@
 
 #include "rescue/common/base/json.h"
 #include "rescue/repair/report/answer.h"
+#include "rescue/repair/report/image_hints.h"
 #include "rescue/repair/report/lines.h"
 #include "rescue/repair/report/next_steps.h"
 #include "rescue/repair/report/report.h"
@@ -72,9 +73,21 @@ void NoteRefusedWrites(const Outcome& outcome, bool is_one_of_several, JobEnd& e
   end.text += "; WARNING: " + end.warnings.back();
 }
 
+// Adds to the result of a successful job that the node would not get as far as serving.
+void NoteUnsafeBoot(JobEnd& end) {
+  const Outcome& outcome = end.outcome;
+  if (!outcome.disk) return;
+  if (outcome.disk->boot.answer == report::BootSafety::Answer::kNo) {
+    end.text +=
+        fmt::format("; WARNING: NOT SAFE TO BOOT: {}", fmt::join(outcome.disk->boot.because, "; "));
+  }
+  for (const Step& step : outcome.full_disk) end.text += "; WARNING: " + step.sentence.text();
+}
+
 // One line: what a good run did.
 std::string ResultText(const Outcome& outcome) {
-  std::string text = "nothing to do: the survivor is already the only member";
+  std::string text = fmt::format("{}: the survivor is already the only member",
+                                 outcome.prepares_disk() ? "prepared the disk" : "nothing to do");
   if (!outcome.plan->nothing_to_do()) {
     const std::string& name = outcome.plan->survivor.name;
     text = fmt::format("rescued: {} is now a single-member cluster; undo journal {} in {}",
@@ -107,11 +120,7 @@ Status Rescue(const Job& job, const JobHooks& hooks, Observer& observer, JobEnd&
   };
   Status status = run(Command::kApply);
   if (!status && status.error().code == "unfinished-journal") {
-    if (!job.undo_unfinished) {
-      status.error().hint =
-          R"(set "undo-unfinished": true in the job to roll it back and continue)";
-      return status;
-    }
+    if (!job.undo_unfinished) return status;
     RETURN_IF_ERROR(run(Command::kUndo));
     end.warnings.emplace_back("an interrupted rescue was rolled back first");
     status = run(Command::kApply);
@@ -123,10 +132,19 @@ Status Rescue(const Job& job, const JobHooks& hooks, Observer& observer, JobEnd&
     end.text += "; WARNING: " + strangers;
     end.warnings.push_back(std::move(strangers));
   }
+  NoteUnsafeBoot(end);
   const std::vector<Outcome>& others = end.outcome.others;
   NoteRefusedWrites(end.outcome, !others.empty(), end);
   for (const Outcome& other : others) NoteRefusedWrites(other, /*is_one_of_several=*/true, end);
   return {};
+}
+
+std::string HintForJob(const Error& error, const Job& job, const JobHooks& hooks) {
+  if (error.code == "no-secret" && !hooks.no_secret_hint.empty()) return hooks.no_secret_hint;
+  if (error.code == "unfinished-journal" && !job.undo_unfinished) {
+    return R"(set "undo-unfinished": true in the job to roll it back and continue)";
+  }
+  return ForJob(error.hint);
 }
 
 Status SealOnly(const Job& job, const JobHooks& hooks, JobEnd& end) {
@@ -194,8 +212,8 @@ JobEnd RunJob(const Job& job, const JobHooks& hooks, Observer& observer) {
   if (!end.status) {
     Error& error = end.status.error();
     end.text = error.message;
-    const bool lacks_secret = error.code == "no-secret" && !hooks.no_secret_hint.empty();
-    error.hint = lacks_secret ? hooks.no_secret_hint : ForJob(error.hint);
+    if (hooks.is_in_image) error = report::ForRescueImage(std::move(error));
+    error.hint = HintForJob(error, job, hooks);
   }
   if (report_disk) KeepReport(*report_disk, job.report.path, end);
   return end;

@@ -25,6 +25,7 @@ struct JobHooks {
   // The pipeline; tests put another in its place.
   std::function<Status(const Request&, Observer&, Outcome&)> run = session::Run;
   std::string no_secret_hint = {};  // if it is set, it replaces the hint of the error "no-secret"
+  bool is_in_image = false;         // where no hint may ask for a shell
 };
 
 // What a job ends with.

@@ -137,7 +137,10 @@ Result<std::string> CreateMapping(const std::string& name, const std::vector<Map
   });
   if (!ready || dm_task_set_add_node(task.get(), DM_ADD_NODE_ON_CREATE) != 1 ||
       !RunAndWait(task.get())) {
-    return Failed("create", name);
+    Error error = Failed("create", name).error();
+    error.hint = fmt::format("check that the kernel has the device-mapper target \"{}\"",
+                             table.front().target);
+    return Fail(std::move(error));
   }
   return MappingPath(name);
 }

@@ -42,6 +42,19 @@ Status CompareTables(const Header& header, const std::string& name, const std::s
   return CheckTables(header, {number, size}, table, integrity);
 }
 
+// On a larger copy, dm-integrity records its new size when it is first opened, but only the next
+// opening maps that size. We have to see the volume as the node will (boot_probe.h).
+Result<bool> HasIntegrityGrown(const Header& header, const std::string& name) {
+  const Segment& segment = header.segments.front();
+  if (segment.integrity.empty() || segment.size) return false;
+  ASSIGN_OR_RETURN(const Mapping status, ReadStatus(IntegrityName(name)));
+  if (status.lines.size() != 1) return false;
+  // The number of failed checks, then the number of sectors that it provides.
+  const auto words = WordsOf(status.lines.front().words);
+  return words.size() > 1 &&
+         std::strtoull(words[1].c_str(), nullptr, 10) > status.lines.front().length;
+}
+
 }  // namespace
 
 Result<Sha256Digest> DigestOfHeader(const FoundDisk& disk, const Header& header) {
@@ -109,7 +122,12 @@ Result<std::string> Layers::OpenLuks(const FoundDisk& disk, const std::string& d
   ASSIGN_OR_RETURN(CheckedHeader crypt, CheckedHeader::Load(header, device));
   const std::string name = luks_.empty() ? name_ : fmt::format("{}-{}", name_, opened_.size());
   RETURN_IF_ERROR(crypt.Activate(name, *key->volume_key));
-  opened_.push_back({name, std::move(crypt)});
+  auto& opened = std::get<CheckedHeader>(opened_.emplace_back(name, std::move(crypt)).what);
+  ASSIGN_OR_RETURN(const bool has_grown, HasIntegrityGrown(header, name));
+  if (has_grown) {
+    RETURN_IF_ERROR(opened.Deactivate(name));
+    RETURN_IF_ERROR(opened.Activate(name, *key->volume_key));
+  }
   RETURN_IF_ERROR(CompareTables(header, name, device, disk.size / kSector * kSector));
   return luks_[uuid] = MappingPath(name);
 }

@@ -1,6 +1,8 @@
 #include "rescue/unlock/disk/volume.h"
 
+#include "rescue/common/base/mount.h"
 #include "rescue/common/base/signals_wait.h"
+#include "rescue/unlock/disk/boot_probe.h"
 #include "rescue/unlock/disk/ext4.h"
 #include "rescue/unlock/disk/layers.h"
 #include "rescue/unlock/disk/leftovers.h"
@@ -54,6 +56,8 @@ struct Volume::Parts {
   std::string device;  // that carries the file system
   std::string file_system;
   Result<std::string> recognised;  // again, after it was unmounted
+  std::uint64_t initialized_bytes = 0;
+  std::string failed_probe;
   Status mirrored;
   std::string mount_point;  // "" when not mounted
   std::vector<std::string> notes;
@@ -64,6 +68,15 @@ struct Volume::Parts {
   ~Parts() {
     std::vector<std::string> closed;
     (void)Close(closed);
+  }
+
+  std::uint64_t CheckedSectorSize() const {
+    std::uint64_t size = 0;
+    for (const Header& header : headers) {
+      const Segment& segment = header.segments.front();
+      if (!segment.integrity.empty()) size = std::max<std::uint64_t>(size, segment.sector_size);
+    }
+    return size;
   }
 
   // Opens everything, or closes what is open already and proves that, too.
@@ -83,10 +96,14 @@ struct Volume::Parts {
         disk.inside.kind == ContentKind::kFileSystem && !disk.inside.next.empty();
     if (is_view && is_damaged) RETURN_IF_ERROR(MendExt4(device));
     ASSIGN_OR_RETURN(file_system, FileSystemOn(device, allow_all));
+    if (const std::uint64_t sector_size = CheckedSectorSize(); sector_size != 0) {
+      ASSIGN_OR_RETURN(initialized_bytes, InitializeVolumeEnd(device, file_system, sector_size));
+    }
+    if (!allow_all) failed_probe = WhyBootProbeFails(device);
     ASSIGN_OR_RETURN(mount_point,
                      MountPrivately(device, file_system, name, access == Access::kView));
     ASSIGN_OR_RETURN(files, RealFileSystem::OpenRoot(mount_point));
-    if (access != Access::kView) return {};
+    if (access != Access::kView || initialized_bytes > 0) return {};
     // Opening a cleanly closed disk and mounting it read-only writes nothing.
     ASSIGN_OR_RETURN(const std::uint64_t used, layers.Usage());
     if (used > 0) {
@@ -123,6 +140,7 @@ struct Volume::Parts {
       if (first) {
         closed.push_back(std::exchange(mount_point, {}));
         recognised = FileSystemOn(device, allow_all);
+        if (!allow_all && access == Access::kReadWrite) failed_probe = WhyBootProbeFails(device);
         mirrored = layers.CheckMirrors();
       }
     }
@@ -164,6 +182,20 @@ const std::string& Volume::mount_point() const { return parts_->mount_point; }
 RealFileSystem& Volume::files() { return *parts_->files; }
 const std::vector<std::string>& Volume::notes() const { return parts_->notes; }
 
+std::uint64_t Volume::checked_sector_size() const { return parts_->CheckedSectorSize(); }
+std::uint64_t Volume::initialized_bytes() const { return parts_->initialized_bytes; }
+const std::string& Volume::failed_probe() const { return parts_->failed_probe; }
+
+Status Volume::AllowScratchWrites() {
+  if (parts_->access != Access::kView) return {};
+  const auto mounted =
+      MountAt({parts_->device, parts_->file_system, "remount,rw,nosuid,nodev,noexec,noatime"},
+              parts_->mount_point);
+  if (!mounted) return FailErrno("remount", "the copy-on-write overlay", mounted.error());
+  parts_->access = Access::kScratchView;
+  return {};
+}
+
 Status Volume::CheckView() const {
   RETURN_IF_ERROR(parts_->layers.Usage());
   return {};
@@ -176,6 +208,7 @@ Result<CloseReport> Volume::Close() && {
   const auto view_state = parts->layers.Usage();
   RETURN_IF_ERROR(parts->CloseAndProve(report.closed));
   report.used_by = parts->layers.UsedBy();
+  report.failed_probe = parts->failed_probe;
   if (const auto& seen = parts->recognised) {
     report.file_system = *seen;
   } else if (seen.error().code == "file-system-damaged") {

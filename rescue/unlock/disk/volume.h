@@ -29,14 +29,14 @@ struct Unlocked {
 // Tries one key after the other. Works on the in-memory copy of a checked header alone; no device
 // is touched. Errors (kCannotUnlock): "wrong-secret" (names the UUID and how many key slots were
 // tried), "disk-not-initialised" (likewise, and the token says that no secret ever opened it),
-// "not-enough-memory" (needs N MiB, has M), "unlock-failed".
+// "not-enough-memory" (needs N MiB, has M), "unlock-failed", "kernel-feature-missing".
 // `available` (bytes) is the machine's memory by default.
 Result<Unlocked> UnlockKey(const Header& header, std::span<const secret::DiskKey> keys,
                            std::optional<std::uint64_t> available = std::nullopt);
 
 // The same with the header's systemd-tpm2 tokens, one after the other, through libcryptsetup's
 // plugin, which asks this machine's TPM; `pin` may be null. Errors (kCannotUnlock): "no-token",
-// "token-plugin-missing", "no-tpm", "pin-needed" (or wrong), "token-failed".
+// "token-plugin-missing", "no-tpm", "pin-needed" (or wrong), "tpm-lockout", "token-failed".
 Result<Unlocked> UnlockWithToken(const Header& header, const SecretBytes* pin);
 
 // What a LUKS2 disk opens with. `header` must have passed CheckHeader for it.
@@ -59,7 +59,8 @@ struct CloseReport {
   std::optional<Sha256Digest> header_digest;
   // What libblkid saw on the volume after it was unmounted; "" when it does not know it any more.
   std::string file_system;
-  std::string unreadable;  // why that is not known; "" when it is
+  std::string failed_probe;  // as Volume::failed_probe(), after it was unmounted
+  std::string unreadable;    // why that is not known; "" when it is
   // Who has opened the disk since, and must end before it is detached; "" when nobody has.
   std::string used_by;
 };
@@ -76,6 +77,16 @@ class Volume {
   // Rooted at the mount point. Must not be used, and no file from it be open, when closing.
   RealFileSystem& files();
   const std::vector<std::string>& notes() const;
+  // The size of the sectors that have an integrity check; 0 if they have none.
+  std::uint64_t checked_sector_size() const;
+  // Opening has initialized so many bytes at the end of a larger copy (boot_probe.h). On a view,
+  // that has happened only in memory.
+  std::uint64_t initialized_bytes() const;
+  // Why a Constellation node's probe fails on the volume; "" if it works, or for another disk.
+  const std::string& failed_probe() const;
+
+  // Makes a kView as writable as a kScratchView. Open files stay valid.
+  Status AllowScratchWrites();
 
   // Fails (kRefused, "view-full") when the store in memory overflowed: what was read since then is
   // not to be trusted. Always well for kReadWrite.
@@ -98,7 +109,8 @@ class Volume {
 // Errors: kRefused "disk-in-use",
 // "disk-read-only" (kReadWrite only), "no-device-mapper"; kVolumeRefused "header-changed" (the disk
 // no longer says what was checked), "table-mismatch" (the kernel mapped something else than what
-// was checked), "no-file-system", "file-system-bounds", "mount-failed", "activation-failed".
+// was checked), "no-file-system", "file-system-bounds", "mount-failed", "activation-failed",
+// "kernel-feature-missing".
 // Nothing is left open after an error. Constellation's disks have ext4 only.
 Result<std::unique_ptr<Volume>> OpenVolume(const FoundDisk& disk, const LuksKeys& keys,
                                            Access access,

@@ -22,7 +22,7 @@ ALL_PAGES = ["*.md", *(top + "/**/*.md" for top in (".ci", ".github", "image", "
 ERRORS = "rescue/manual/errors.md"
 LONGEST_README = 130   # lines: it is read in a hurry
 LONGEST_LINE = 100
-MAX_WORDS = 66_000   # in all pages together, as wc -w counts them
+MAX_WORDS = 67_000   # in all pages together, as wc -w counts them
 # Lines that cannot be wrapped: a single link, and a heading that quotes a message of etcd.
 UNBREAKABLE = re.compile(r"\s*(?:[-*] |\d+\. )?(?:\(?!?\[[^]]*\]\(\S+\)[.,;:)]*|\[[^]]+\]: \S+|<?https?://\S+)|#+ `[^`]+`")
 OURS = re.compile(r"(?:\.ci|image|initramfs|rescue|tests|tui)/[\w./-]*\w")
