@@ -99,11 +99,11 @@ class Bench(tier.Bench):
     def tree(self):
         return self.once("tree", _make_tree)
 
-    def disk(self, name, integrity=True):
-        """A copy, for this case alone, of a good state disk with a survivor in it. Its path."""
+    def disk(self, name, integrity=True, size=DISK_MIB):
+        """Returns this case's own copy of a state disk with a survivor. etcd could start on it only from LIVE_DISK_MIB on."""
         kind = "integrity" if integrity else "plain"
         tree = self.tree()
-        base = self.once(kind + ".img", lambda path: self.make_disk(path, tree, integrity))
+        base = self.once(f"{kind}-{size}.img", lambda path: self.make_disk(path, tree, integrity, size))
         return self.copy(base, name)
 
     def disk_for_etcd(self, name, integrity=True):

@@ -10,6 +10,7 @@ import subprocess
 
 import automation
 import closing
+import cloud_disks
 import interrupted
 import keys
 import node_disks
@@ -21,7 +22,8 @@ import tampered
 import tpm
 import ways
 import whole_disks
-from bench import NODE_OWNER, check, derived_key, differences, fingerprints, folder, header_bytes, read_fingerprints, sha256
+from bench import (LIVE_DISK_MIB, NODE_OWNER, check, derived_key, differences, fingerprints, folder, header_bytes,
+                   read_fingerprints, sha256)
 from etcdlab import versions
 
 FLAGS = "--secret $SECRET --json"
@@ -349,9 +351,10 @@ def unsafe_to_boot(bench):
     images = {
         "reset": bench.tamper(bench.disk("1.img", False), "set", "tokens/0/diskIsInitialized", "false"),
         "missing": bench.tamper(bench.disk("2.img", False), "remove", "tokens/0"),
-        "good": bench.disk("3.img", False),
+        "good": bench.disk("3.img", False, LIVE_DISK_MIB),
+        "small": bench.disk("4.img", False),
     }
-    bare = bench.disk("bare.img", integrity=False)
+    bare = bench.disk("bare.img", False, LIVE_DISK_MIB)
     steps = bench.guest("".join("rescue %s inspect --disk %s %s\nrescue %s-text plan --disk %s --secret \"$SECRET\"\n"
                                 % (name, image, FLAGS, name, image) for name, image in images.items()) + """
 by_hand /dev/ubda rm constellation/node_state.json
@@ -365,6 +368,7 @@ rescue no-state-text inspect --disk /dev/ubda --secret "$SECRET"
     check(steps["good"].expect(0).json()["disk"]["boot"]["safe"] == "yes", "a good disk is called unsafe")
     check("not safe to boot" not in steps["good-text"].expect(0, "safe to boot: yes").out.lower(),
           "a good disk is called unsafe")
+    steps["small-text"].expect(0, "not safe to boot", "the file system is full")
     boot = steps["no-state"].expect(0).json()["disk"]["boot"]
     check(boot["safe"] == "no" and "node_state.json is missing" in boot["because"][0], "boot: %s" % boot)
     steps["no-state-text"].expect(0, "not safe to boot", "node_state.json is missing")
@@ -502,7 +506,7 @@ CASES = {
 _TURNS = {}
 for _name, _case in CASES.items():
     _TURNS.setdefault(_name.removesuffix("-integrity").removesuffix("-plain").removesuffix("-compact"), {})[_name] = _case
-GROUPS = [*_TURNS.values(), keys.GROUP, node_disks.GROUP, node_disks.SEVERAL, raid.GROUP, ways.GROUP, opened.GROUP, {
+GROUPS = [*_TURNS.values(), keys.GROUP, node_disks.GROUP, node_disks.SEVERAL, raid.GROUP, ways.GROUP, opened.GROUP, *cloud_disks.GROUPS, {
     "failing-calls": interrupted.failing_calls, "failing-writes": interrupted.failing_writes, "power-cuts": interrupted.power_cuts}]
 
 

@@ -6,7 +6,7 @@ import os
 
 import keys
 import node_disks
-from bench import check, header_bytes, sha256
+from bench import LIVE_DISK_MIB, check, header_bytes, sha256
 from other_disks import empty_image, kubeadm_tree
 
 BEHIND_RECORDS = 3
@@ -25,7 +25,7 @@ def play(bench, name, *disks, after=""):
 def disk_in_tmux(bench):
     """Disks, a pasted secret, and the whole way on a real state disk with integrity; header unchanged. Log screen and
     saved report are among what the play prints, and so are searched for the secret."""
-    image = bench.disk("disk.img")
+    image = bench.disk("disk.img", size=LIVE_DISK_MIB)
     header = header_bytes(image)
     steps = play(bench, "whole-way", image, after="rescue verify verify --disk /dev/ubda --secret $SECRET --json\n")
     said = steps["play"].expect(0, "written and verified", "safe to boot: yes", '"edits"', "unlock    ok")
