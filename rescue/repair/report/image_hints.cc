@@ -146,7 +146,8 @@ constexpr ImageHint kImageHints[] = {
      "attach only disks of one cluster, and choose among them in the wizard, or restore a backup"},
     {"bad-job bad-json bad-yaml", kReplace,
      "correct the job, and check it on your workstation with `etcd-rescue run --check`"},
-    {"not-on-this-console bad-report-disk bad-console bad-call bad-params no-such-method no-batches record-too-long "
+    {"not-on-this-console bad-report-disk bad-console bad-call bad-params no-such-method "
+     "no-batches record-too-long "
      "busy no-job no-port",
      kKeep, "correct the request or the VM's settings, and try again"},
     {"internal-error no-builder bolt-slot output-lost needs-full-program not-the-appliance "
