@@ -83,7 +83,8 @@ bool Console::Open() {
   } else {
     keys.ReadPipe();
   }
-  if (options_.ours && options_.type == "linux") StyleLinuxConsole(out_.get());
+  is_screen_ = IsLinuxConsole(out_.get());
+  if (options_.ours && is_screen_) StyleLinuxConsole(out_.get());
   size_known_ = false;
   size_ = Size{};
   (void)CheckSize();

@@ -45,7 +45,7 @@ class Console {
   // The terminal at its other end may be attached at any time, and then shows nothing.
   bool is_detachable() const { return !options_.path.empty() && options_.type != "linux"; }
   // The machine's own screen and keyboard can neither copy nor paste.
-  bool has_clipboard() const { return options_.type != "linux"; }
+  bool has_clipboard() const { return !is_screen_; }
   bool is_shared() const { return options_.is_shared; }
   bool is_busy() const { return sent_ < pending_.size(); }
 
@@ -106,6 +106,7 @@ class Console {
   UniqueFd in_;
   UniqueFd out_;
   bool is_terminal_ = false;
+  bool is_screen_ = false;
   bool serial_ = false;
   bool lines_ = false;
   bool lines_by_size_ = false;

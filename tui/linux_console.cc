@@ -47,9 +47,12 @@ void SetLargeFont(int console) {
 
 }  // namespace
 
+bool IsLinuxConsole(int terminal) {
+  int mode = 0;
+  return ::ioctl(terminal, KDGETMODE, &mode) == 0;
+}
+
 void StyleLinuxConsole(int console) {
-  // Other terminals would wait for the end of the palette's sequences.
-  if (int mode = 0; ::ioctl(console, KDGETMODE, &mode) != 0) return;
   SetConsolePalette(console);
   if (HasRoomForLargeFont(console)) SetLargeFont(console);
 }
