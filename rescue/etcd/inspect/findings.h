@@ -66,6 +66,8 @@ struct Recovery {
   std::uint64_t applied_index = 0;  // the consistent index of the newest commit, if it is readable
   // The database is not corrupt, and only lacks the writes that follow a corrupt part of the WAL.
   bool is_only_behind = false;
+  // The database is sound, so the WAL is read from the end of a hole in its applied entries.
+  bool resumes_wal = false;
   DatabaseLoss loss;
 
   bool is_corrupt() const { return !cause.empty() && !is_only_behind; }

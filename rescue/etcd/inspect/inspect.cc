@@ -305,13 +305,11 @@ Status ReadTimes(const FileView& data, Findings& findings) {
   return {};
 }
 
-// A sound database needs none of the entries that it has applied, so the WAL can go on after a hole
-// in those. A recovered one may have skipped the hole, and its index proves nothing.
 Status ReadPastCorruption(const FileView& data, Findings& findings) {
   ASSIGN_OR_RETURN(raftlog::AfterEnd after, raftlog::FindEntriesAfterEnd(data, *findings.log));
-  const bool is_sound = findings.backend && findings.recovery.method == Recovery::Method::kNone &&
-                        FindCorruptStructure(findings).empty();
-  if (is_sound && raftlog::ResumeAfterEnd(after, findings.ConsistentIndex(), *findings.log)) {
+  bool& resumes = findings.recovery.resumes_wal;
+  resumes = resumes && raftlog::ResumeAfterEnd(after, findings.ConsistentIndex(), *findings.log);
+  if (resumes) {
     findings.lacks_only_applied_entries = after.ends_cleanly;
   } else {
     findings.entries_after_end = std::move(after.entries);

@@ -76,6 +76,8 @@ class Recoverer {
       ASSIGN_OR_RETURN(found_, inspect_({}, {}));
       RETURN_IF_ERROR(FindCause());
     }
+    ASSIGN_OR_RETURN(auto resumed, TryResumedWal());
+    if (resumed) return *std::move(resumed);
     ASSIGN_OR_RETURN(auto reconstructed, TryReconstruction(is_suspect));
     if (reconstructed) return *std::move(reconstructed);
     NoteWhatRemains();
@@ -185,6 +187,26 @@ class Recoverer {
     previous.missing_bytes = found_.missing_bytes;
     previous.backend->meta_problem = "the last commit was only partly written: " + cause_;
     return previous;
+  }
+
+  // A sound database needs none of the entries that it has applied, so the WAL can go on after a
+  // hole in those. The power cut that made the hole may also have torn the database, so it must
+  // agree with the entries on both sides of the hole, and with a scan of its pages.
+  Result<std::optional<Findings>> TryResumedWal() const {
+    if (!cause_.empty() || found_.entries_after_end.empty()) return std::nullopt;
+    if (found_.ConsistentIndex() <= found_.LastIndex()) return std::nullopt;
+    // The only proof of a value that looks torn may have been in the hole.
+    if (!found_.check || !found_.check->odd_overflows.empty()) return std::nullopt;
+    Recovery recovery;
+    recovery.resumes_wal = true;
+    ASSIGN_OR_RETURN(Findings resumed, inspect_({}, std::move(recovery)));
+    if (!resumed.recovery.resumes_wal || !FindWrongContent(resumed).empty()) return std::nullopt;
+    ASSIGN_OR_RETURN(const auto scan, Reconstruct(data_, resumed));
+    if (!scan || scan->may_have_diverged || scan->changes_keys || !scan->loss.gaps.empty() ||
+        scan->loss.keys.names.size() > scan->loss.keys.Count(Harm::kUnverified)) {
+      return std::nullopt;
+    }
+    return resumed;
   }
 
   // A well-formed database is replaced only if the evidence agrees on something better. It may

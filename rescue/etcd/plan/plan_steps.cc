@@ -34,6 +34,11 @@ std::string NamesOf(const std::vector<raftlog::Member>& members) {
   return JoinWithAnd(names);
 }
 
+bool HasCleanEnd(const Findings& findings) {
+  return findings.log->end.kind == raftlog::LogEndKind::kClean ||
+         findings.lacks_only_applied_entries;
+}
+
 // The log may not belong to the backend.
 bool IsDoubtful(const Findings& findings) {
   return findings.history && findings.history->answer == Continuity::kUnknown &&
@@ -43,7 +48,7 @@ bool IsDoubtful(const Findings& findings) {
 // No other member has acknowledged anything that this disk lacks.
 bool HasAllThatWasAcknowledged(const Findings& findings) {
   return !OthersMayHaveContinued(findings) && findings.newer_past.empty() &&
-         !IsDoubtful(findings) && findings.log->end.kind == raftlog::LogEndKind::kClean;
+         !IsDoubtful(findings) && HasCleanEnd(findings);
 }
 
 // Returns whether the WAL shows a revision bump that an outdated database lacks.
@@ -111,8 +116,7 @@ std::string DescribeRecovery(const Findings& findings) {
   const Recovery& recovery = findings.recovery;
   if (recovery.is_only_behind) {
     return "the WAL is corrupt, so the plan adds the writes after the corrupt part to the "
-           "database. "
-           "Unless a power cut explains this, replace the disk soon";
+           "database. Unless a power cut explains this, replace the disk soon";
   }
   if (recovery.method == Recovery::Method::kPageScan) {
     return "the database is corrupt, so the plan reassembles it from its pages and the WAL. Unless "
@@ -186,8 +190,7 @@ void ExplainNoLoss(const Findings& findings, Plan& plan) {
         "nothing since WAL entry {}, at which this member was forced to become a single-member "
         "cluster. Earlier writes that reached only other members are lost",
         findings.LedAloneFrom());
-  } else if (findings.log && findings.log->end.kind != raftlog::LogEndKind::kClean &&
-             !findings.lacks_only_applied_entries) {
+  } else if (findings.log && !HasCleanEnd(findings)) {
     lost =
         "nothing readable is lost, but the WAL ends with an incomplete record. If this disk lost "
         "synced data in a power cut, acknowledged writes are missing; their number is unknown";
