@@ -36,7 +36,7 @@ struct Hooks {
   std::function<void(const session::StageTime&)> show_stage = [](const session::StageTime&) {};
   std::function<void(const std::string&)> show_line = [](const std::string&) {};
   std::function<void(const unattended::JobEnd&)> show_end = [](const unattended::JobEnd&) {};
-  // The end of a call that writes but is no job, such as undo.
+  // The end of a call that writes but is not a job, such as undo.
   std::function<void(const std::string& method, const Answer&)> show_change = [](const std::string&,
                                                                                  const Answer&) {};
 };

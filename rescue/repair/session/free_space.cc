@@ -34,7 +34,7 @@ Result<VolumeSpace> MeasureVolume(const disk::Volume& volume) {
                      kNeededInodes - std::min(kNeededInodes, inodes)};
 }
 
-// Returns etcd's spare segment, if it lies in the data directory.
+// Returns etcd's spare segment, if it is in the data directory.
 std::optional<report::PathSize> FindSpareSegment(const datadir::Target& target) {
   const auto file = target.data->Open(datadir::kSpareSegment);
   if (!file || target.places.log != nullptr) return std::nullopt;

@@ -2,7 +2,7 @@
 //
 // Through the cache, every failure is EIO. A direct read reports EILSEQ if the disk has delivered
 // the sector and its checksum is wrong. That tells a corrupt sector, which no retry and no copy of
-// the disk will mend, from an I/O error, which may pass.
+// the disk will repair, from an I/O error, which may pass.
 #pragma once
 
 #include "rescue/common/base/base.h"
