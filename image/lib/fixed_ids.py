@@ -6,7 +6,7 @@ import sys
 from typing import BinaryIO
 
 FOOTER = 512  # of a VHD: time at byte 24, checksum at 64, unique ID at 68 (Virtual Hard Disk Image Format Specification, 2006)
-DESCRIPTOR = 64 << 10  # of a VMDK, with its CID, lies in here
+DESCRIPTOR_PLACE = 28  # Here a VMDK's header has the descriptor's offset and size, in sectors.
 
 
 def vhd(file: BinaryIO) -> None:
@@ -20,9 +20,13 @@ def vhd(file: BinaryIO) -> None:
 
 
 def vmdk(file: BinaryIO) -> None:
-    text = file.read(DESCRIPTOR)
-    file.seek(0)
-    file.write(re.sub(rb"\nCID=[0-9a-f]{8}\n", b"\nCID=e7cd5e5c\n", text, count=1))
+    file.seek(DESCRIPTOR_PLACE)
+    start, size = (int.from_bytes(file.read(8), "little") * 512 for _ in range(2))
+    file.seek(start)
+    # The CID is written without leading zeros. The descriptor's padding makes up for the difference.
+    text = re.sub(rb"\nCID=[0-9a-f]+\n", b"\nCID=e7cd5e5c\n", file.read(size), count=1)
+    file.seek(start)
+    file.write(text[:size])
 
 
 with open(sys.argv[1], "r+b") as disk:
