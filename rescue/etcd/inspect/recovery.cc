@@ -202,11 +202,20 @@ class Recoverer {
     ASSIGN_OR_RETURN(Findings resumed, inspect_({}, std::move(recovery)));
     if (!resumed.recovery.resumes_wal || !FindWrongContent(resumed).empty()) return std::nullopt;
     ASSIGN_OR_RETURN(const auto scan, Reconstruct(data_, resumed));
-    if (!scan || scan->may_have_diverged || scan->changes_keys || !scan->loss.gaps.empty() ||
-        scan->loss.keys.names.size() > scan->loss.keys.Count(Harm::kUnverified)) {
+    if (!scan || scan->may_have_diverged || scan->changes_keys || !scan->loss.gaps.empty()) {
       return std::nullopt;
     }
+    // A disk that has dropped writes may have torn any value that nothing confirms.
+    const AffectedKeys& keys = scan->loss.keys;
+    const std::uint64_t harmless = IsWalSectorDestroyed() ? keys.Count(Harm::kUnverified) : 0;
+    if (keys.names.size() > harmless) return std::nullopt;
     return resumed;
+  }
+
+  // Such a sector explains the hole, which is then no sign of dropped writes.
+  bool IsWalSectorDestroyed() const {
+    const auto file = data_.Open(found_.log->end.path);
+    return file && !(*file)->destroyed().empty();
   }
 
   // A well-formed database is replaced only if the evidence agrees on something better. It may

@@ -35,6 +35,8 @@ STORED_CUTS = {
     "stale-tree-taken-for-diverged": "the key bucket is a stale leaf, and the WAL has a hole",
     "torn-value-not-taken-from-wal": "one block of a value is zeros, and the WAL has that value",
 }
+# A cut of the stored recording: the WAL has a hole, and a torn value looks intact.
+TORN_BESIDE_WAL_HOLE = 115
 INTACT_DATABASE = "nothing-to-do-but-cannot-start"
 
 
@@ -97,7 +99,8 @@ def new_cuts(bench, version, scene):
 
 def cuts_of_stored_recording(bench):
     with stopped_cluster(bench, versions.newest("3.5"), recording.SCENES["old"]) as rack:
-        return _judge_cuts(rack, archive.load(STORED / "recording-old-3.5.xz"), range(ROUNDS))
+        return _judge_cuts(rack, archive.load(STORED / "recording-old-3.5.xz"),
+                           sorted({*range(ROUNDS), TORN_BESIDE_WAL_HOLE}))
 
 
 def _unpack(name, directory):
