@@ -78,12 +78,12 @@ Plan PlanNewWal(const FileView& data, const Findings& findings) {
   return *std::move(plan);
 }
 
-TEST_CASE("AHoleInTheAppliedPartOfTheWalLosesNothing") {
+TEST_CASE("ADestroyedSectorInTheAppliedPartOfTheWalLosesNothing") {
   const ShortWal survivor;
   const std::uint64_t applied =
       survivor.intact.log->Find(survivor.intact.ConsistentIndex())->record_offset;
   REQUIRE(applied > 4 * kTestSector);
-  const WithHole data(*survivor.files, survivor.end.path, survivor.SectorOf(applied / 2), false);
+  const WithHole data(*survivor.files, survivor.end.path, survivor.SectorOf(applied / 2), true);
   const Findings findings = Inspect(data).value();
   const Plan plan = PlanNewWal(data, findings);
   CAPTURE(plan.lost, plan.lost_details, findings.ConsistentIndex());
@@ -95,6 +95,18 @@ TEST_CASE("AHoleInTheAppliedPartOfTheWalLosesNothing") {
     CHECK(diagnosis.code != "backend-damaged");
     CHECK_FALSE(diagnosis.text.contains("older"));
   }
+}
+
+// The disk may have dropped other writes too. session/cases_test has holes that lose nothing.
+TEST_CASE("AnUnexplainedHoleBesideUnverifiedValuesIsALoss") {
+  const ShortWal survivor;
+  const std::uint64_t applied =
+      survivor.intact.log->Find(survivor.intact.ConsistentIndex())->record_offset;
+  const WithHole data(*survivor.files, survivor.end.path, survivor.SectorOf(applied / 2), false);
+  const Findings findings = Inspect(data).value();
+  CHECK_FALSE(PlanNewWal(data, findings).loss.none());
+  CHECK_FALSE(IsWalOlder(findings));
+  CHECK_FALSE(findings.recovery.is_corrupt());
 }
 
 TEST_CASE("AHoleInAnEntryThatWasNotAppliedIsALoss") {
