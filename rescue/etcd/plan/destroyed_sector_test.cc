@@ -97,7 +97,7 @@ TEST_CASE("ADestroyedSectorInTheAppliedPartOfTheWalLosesNothing") {
   }
 }
 
-// The disk may have dropped other writes too. session/cases_test has holes that lose nothing.
+// The disk may have dropped other writes too.
 TEST_CASE("AnUnexplainedHoleBesideUnverifiedValuesIsALoss") {
   const ShortWal survivor;
   const std::uint64_t applied =
