@@ -18,6 +18,8 @@ struct Said {
   bool is_manifest_moved = false;  // out of kubelet's directory
   bool is_started_first = false;   // a container's own files that are there only while it runs
   // As in Layout.
+  std::vector<ConfigurationFault> faults;
+  std::string covered_by;
   std::string without_etcd;
   std::vector<std::string> member_hosts;
   std::string log_file;

@@ -308,6 +308,8 @@ class Search {
     layout.manifest = found.path;
     layout.etcd = found.manifest;
     layout.unread = found.warnings;
+    layout.faults = found.faults;
+    layout.covered_by = found.covered_by;
     layout.supervision = found.supervision;
     layout.user = found.user;
     layout.container = found.container;

@@ -29,6 +29,15 @@ struct EtcdUser {
   bool operator==(const EtcdUser&) const = default;
 };
 
+// A file from which etcd takes its settings, but which cannot be read or parsed.
+struct ConfigurationFault {
+  std::string file;  // as the operator sees it
+  int line = 0;      // 0 if unknown
+  std::string reason;
+
+  bool operator==(const ConfigurationFault&) const = default;
+};
+
 // Paths are those of the view, without a slash in front; "" is its root in data_directory, and "is
 // not there" in the others.
 struct Layout {
@@ -56,6 +65,8 @@ struct Layout {
   std::vector<std::string> member_hosts;  // of other members, from NodeKind::members
   std::string log_file;                   // on the node, from LogSource::flag
   std::vector<std::string> others;        // further data directories, each of an etcd of its own
+  // With one of these, `data_directory` is only the default, which etcd may never have used.
+  std::vector<ConfigurationFault> faults;
   // One line each for the operator; first what every plan has to say: what could not be read, or not
   // as it stands there, and what would undo a rescue.
   std::vector<std::string> unread;
