@@ -49,10 +49,12 @@ constexpr OtherName kNames[] = {
     {"s3", "etcd-s3-session-token", "sessionToken"},
     {"s3", "etcd-s3-region", "region"},
     {"s3", "etcd-s3-endpoint", "endpoint"},
+    {"s3", "etcd-s3-insecure", "disableSSL"},
     {"s3", "etcd-s3-skip-ssl-verify", "insecureSkipVerify"},
     {"s3", "ECS_ACCESS_KEY_ID", "accessKeyID"},
     {"s3", "ECS_SECRET_ACCESS_KEY", "secretAccessKey"},
     {"s3", "ECS_ENDPOINT", "endpoint"},
+    {"s3", "ECS_DISABLE_SSL", "disableSSL"},
     {"s3", "ECS_INSECURE_SKIP_VERIFY", "insecureSkipVerify"},
     {"abs", "AZURE_STORAGE_ACCOUNT", "storageAccount"},
     {"abs", "AZURE_STORAGE_KEY", "storageKey"},
@@ -283,9 +285,9 @@ class SecretReader {
       }
     }
     fields.erase("connectionString");
-    // K3s' endpoint has no scheme.
+    // The endpoints of K3s, ECS and OCS may have no scheme.
     if (std::string& endpoint = fields["endpoint"];
-        fields["etcd-s3-insecure"] == "true" && !endpoint.empty() && !endpoint.contains("://")) {
+        fields["disableSSL"] == "true" && !endpoint.empty() && !endpoint.contains("://")) {
       endpoint.insert(0, "http://");
     }
     const auto has = [this](const char* field) { return !fields[field].empty(); };
@@ -418,6 +420,25 @@ class SecretReader {
   std::string_view scheme_;
 };
 
+// Reads the Secret that a variable of etcdbrctl names. If it has no endpoint, etcdbrctl takes one
+// from the file next to Google's key, or from a variable.
+Result<Fields> ReadPodSecret(std::string_view scheme, const std::string& path) {
+  ASSIGN_OR_RETURN(Fields fields, ReadSecret(scheme, path));
+  std::vector<std::string> endpoints;
+  if (scheme == "gs") {
+    const std::string beside = fs::path(path).replace_filename("storageAPIEndpoint");
+    ASSIGN_OR_RETURN(const auto text, ReadSmallFile(beside, kLargestFile));
+    endpoints = {text ? Plain(std::string(AsText(*text))) : "",
+                 Environment("GOOGLE_STORAGE_API_ENDPOINT")};
+  } else if (scheme == "s3") {
+    endpoints = {Environment("AWS_ENDPOINT_URL_S3"), Environment("AWS_ENDPOINT_URL")};
+  }
+  for (const std::string& endpoint : endpoints) {
+    if (!endpoint.empty() && !fields.empty()) fields.emplace("endpoint", endpoint);
+  }
+  return fields;
+}
+
 }  // namespace
 
 std::string Environment(const std::string& name) {
@@ -437,7 +458,9 @@ Result<Fields> ReadSecret(std::string_view scheme, const std::string& path) {
   std::error_code error;
   if (fs::is_directory(path, error)) {
     Fields files;
-    for (const auto& entry : fs::directory_iterator(path, error)) {
+    const fs::directory_iterator entries(path, error);
+    if (error) return FailErrno("list", Printable(path), error.value());
+    for (const auto& entry : entries) {
       const std::string name = entry.path().filename();
       // Kubernetes keeps the files in ..data and links to them.
       if (name.starts_with("..") || fs::is_directory(entry.path(), error)) continue;
@@ -461,7 +484,8 @@ Result<Fields> FindCredentials(std::string_view scheme) {
   }
   for (const auto& [whose, name] : kFiles) {
     if (whose != scheme) continue;
-    if (const std::string path = Environment(name); !path.empty()) return ReadSecret(scheme, path);
+    const std::string path = Environment(name);
+    if (!path.empty()) return ReadPodSecret(scheme, path);
   }
   SecretReader variables(scheme);
   for (const OtherName& row : kNames) {

@@ -8,6 +8,7 @@ import urllib.parse
 from collections.abc import Callable
 from typing import Any
 
+import servers
 import stubs
 from etcdlab import check
 from service_cases import OPENSTACK, S3_SECRET, at, finds_all, known_as, look, write
@@ -246,6 +247,24 @@ def json_counts_alone(bench: Any) -> str:
     return "the JSON's key"
 
 
+def endpoints_of_a_pod(bench: Any) -> str:
+    """etcdbrctl's variables name the Secret, and the endpoint is somewhere else or has no scheme."""
+    stubs.alone(bench)
+    with stubs.serve(stubs.S3()) as port:
+        address, secret = f"127.0.0.1:{port}", servers.secret(bench, "s3", S3_SECRET)
+        finds_all(look(bench, "s3://bucket", None, AWS_APPLICATION_CREDENTIALS=secret, AWS_ENDPOINT_URL_S3="http://" + address))
+        secret = servers.secret(bench, "ocs", {**S3_SECRET, "endpoint": address, "disableSSL": "true"})
+        finds_all(look(bench, "s3://bucket", None, OPENSHIFT_APPLICATION_CREDENTIALS=secret, AWS_ENDPOINT_URL_S3="http://127.0.0.1:1"))
+        finds_all(look(bench, "s3://bucket", None, ECS_ACCESS_KEY_ID="AKIDSTUB", ECS_SECRET_ACCESS_KEY="hush-key", ECS_ENDPOINT=address,
+                       ECS_DISABLE_SSL="true"))
+    with stubs.serve(lambda asked: stubs.google(asked, "hush-token")) as port:
+        endpoint, key = f"http://127.0.0.1:{port}/storage/v1/", write(bench, "gcp/serviceaccount.json", '{"accessToken": "hush-token"}')
+        finds_all(look(bench, "gs://bucket", None, GOOGLE_APPLICATION_CREDENTIALS=key, GOOGLE_STORAGE_API_ENDPOINT=endpoint))
+        write(bench, "gcp/storageAPIEndpoint", endpoint + "\n")
+        finds_all(look(bench, "gs://bucket", None, GOOGLE_APPLICATION_CREDENTIALS=key))
+    return "S3, OCS, ECS and Google"
+
+
 def no_secret_in_any_refusal(bench: Any) -> str:
     """A store that repeats what it was told, in each provider's words."""
     stubs.alone(bench)
@@ -275,5 +294,6 @@ CASES: dict[str, Callable[[Any], str]] = {
     "refused-by-name": refused_by_name,
     "one-secret-for-all": one_secret_for_all,
     "json-counts-alone": json_counts_alone,
+    "endpoints-of-a-pod": endpoints_of_a_pod,
     "no-secret-in-any-refusal": no_secret_in_any_refusal,
 }
