@@ -11,7 +11,7 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 
-option(RESCUE_STATIC "a static binary, for data directories and backups only" OFF)
+option(RESCUE_STATIC "a static binary, without support for disks and TPMs" OFF)
 set(RESCUE_TESTS AUTO CACHE STRING "unit tests for ctest: ON, OFF, or AUTO for if Catch2 is installed")
 option(RESCUE_SANITIZE "AddressSanitizer, UndefinedBehaviorSanitizer and the fuzz targets (clang++)" OFF)
 option(RESCUE_THOROUGH "with RESCUE_SANITIZE: all instrumentation, for runs that take hours" OFF)

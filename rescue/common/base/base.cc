@@ -150,11 +150,9 @@ std::unexpected<Error> Fail(ErrorKind kind, std::string_view code, std::string m
 std::unexpected<Error> Fail(Error error) { return std::unexpected<Error>(std::move(error)); }
 
 std::unexpected<Error> NeedsFullProgram(std::string_view what) {
-  return Fail(
-      ErrorKind::kUsage, "needs-full-program",
-      fmt::format("cannot {}: the static binary supports only local data directories and backups",
-                  what),
-      "use the Debian 13 package or the rescue image");
+  return Fail(ErrorKind::kUsage, "needs-full-program",
+              fmt::format("cannot {}: the static binary does not support disks or TPMs", what),
+              "use the Debian 13 package or the rescue image");
 }
 
 std::unexpected<Error> FailErrno(std::string_view operation, std::string_view object,

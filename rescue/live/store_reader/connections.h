@@ -2,8 +2,11 @@
 // errors whose hints name the --store options.
 #pragma once
 
+#include <mutex>
+
 #include "rescue/common/base/text_encoding.h"
 #include "rescue/live/network/client.h"
+#include "rescue/live/store_reader/trusted_cas.h"
 #include "rescue/repair/store/access.h"
 
 namespace rescue::store {
@@ -17,10 +20,31 @@ using http::Request;
 using http::Server;
 using http::Sink;
 
+// The TLS settings that all connections to one store share. The context is made at its first use,
+// because decoding a system's CAs takes longer than reading a small store without TLS.
+class StoreTls {
+ public:
+  // The CA in `access` replaces those of the system.
+  StoreTls(const Access& access, SystemCas system);
+
+  // Error: "store-certificate" if there is no CA. Threads may call it at the same time.
+  const Result<http::TlsContext>& Context();
+  // Returns what is wrong with the locations of the CAs, to be appended to a message.
+  std::string DescribeProblems() const;
+
+ private:
+  Result<http::TlsContext> MakeContext() const;
+
+  bool has_own_ca_;
+  bool skips_verification_;
+  SystemCas cas_;
+  std::once_flag made_;
+  Result<http::TlsContext> context_;
+};
+
 class Connections {
  public:
-  explicit Connections(const Access& access)
-      : ca_(access.ca), skips_verification_(access.Field("insecureSkipVerify") == "true") {}
+  explicit Connections(StoreTls& tls) : tls_(tls) {}
 
   // Any status is an answer. Errors: "io" if the server is unreachable or the connection broke;
   // "store-certificate" if the CA or the server's certificate is invalid; "proxy".
@@ -29,8 +53,7 @@ class Connections {
   bool has_answered() const { return has_answered_; }
 
  private:
-  std::string ca_;
-  bool skips_verification_;
+  StoreTls& tls_;
   http::Options options_{.use_proxy = true, .keep_alive = true};
   http::Client client_{options_};
   bool has_answered_ = false;

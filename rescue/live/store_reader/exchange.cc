@@ -40,8 +40,8 @@ bool Backoff::Wait(std::chrono::seconds at_least) {
   return true;
 }
 
-Result<std::unique_ptr<Exchange>> Exchange::Make(Access access) {
-  auto exchange = std::unique_ptr<Exchange>(new Exchange(std::move(access)));
+Result<std::unique_ptr<Exchange>> Exchange::Make(Access access, SystemCas system_cas) {
+  auto exchange = std::unique_ptr<Exchange>(new Exchange(std::move(access), std::move(system_cas)));
   ASSIGN_OR_RETURN(exchange->provider_, MakeProvider(exchange->access_));
   exchange->give_up_after_ = kFirstPatience;
   return exchange;

@@ -24,7 +24,7 @@ class Backoff {
 class Exchange {
  public:
   // Error: that of MakeProvider.
-  static Result<std::unique_ptr<Exchange>> Make(Access access);
+  static Result<std::unique_ptr<Exchange>> Make(Access access, SystemCas system_cas);
 
   // `make` gives the request for each attempt, because the one before may have brought something.
   // Errors: "io" the store does not answer, or not in time; "permission"; "not-found";
@@ -36,10 +36,12 @@ class Exchange {
   // All objects below a prefix.
   Result<Listing> List(Connections& connections, const std::string& prefix);
   const Access& access() const { return access_; }
+  StoreTls& tls() { return tls_; }
   Request Read(const Object& object) const { return provider_->Read(object); }
 
  private:
-  explicit Exchange(Access access) : access_(std::move(access)) {}
+  Exchange(Access access, SystemCas system_cas)
+      : access_(std::move(access)), tls_(access_, std::move(system_cas)) {}
   Result<Request> Prepare(Connections& connections, const std::function<Request()>& make);
   // What was put right since the store last sent something.
   struct Corrections {
@@ -52,6 +54,7 @@ class Exchange {
   Error Refused(const Request& request, const Answer& answer) const;
 
   const Access access_;
+  StoreTls tls_;
   std::mutex mutex_;  // of what follows
   std::unique_ptr<Provider> provider_;
   bool logged_in_ = false;

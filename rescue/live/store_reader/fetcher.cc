@@ -104,7 +104,7 @@ void Fetcher::WillRead(std::size_t object) {
 }
 
 void Fetcher::Work() {
-  Connections connections(exchange_.access());
+  Connections connections(exchange_.tls());
   std::unique_lock lock(mutex_);
   for (;;) {
     wanted_.wait(lock, [this] { return !queue_.empty(); });

@@ -2,10 +2,23 @@
 
 #include <fcntl.h>
 #include <spawn.h>
+#include <sys/auxv.h>
 
 #include "rescue/repair/store/pipe_protocol.h"
 
 namespace rescue::store {
+namespace {
+
+// A chroot or an initramfs may have no /proc. The path with which the program was started still
+// works there, because the program never changes its working directory.
+const char* PathOfThisProgram() {
+  constexpr const char* kInProc = "/proc/self/exe";
+  // NOLINTNEXTLINE(performance-no-int-to-ptr)
+  const auto* const started_as = reinterpret_cast<const char*>(::getauxval(AT_EXECFN));
+  return ::access(kInProc, F_OK) == 0 || started_as == nullptr ? kInProc : started_as;
+}
+
+}  // namespace
 
 Result<ReaderPipes> StartReader() {
   ReaderPipes pipes;
@@ -27,7 +40,7 @@ Result<ReaderPipes> StartReader() {
   std::string name = "etcd-rescue";
   std::string command = "read-store";
   const std::array<char*, 3> arguments = {name.data(), command.data(), nullptr};
-  const int error = ::posix_spawn(&pipes.process, "/proc/self/exe", &actions, nullptr,
+  const int error = ::posix_spawn(&pipes.process, PathOfThisProgram(), &actions, nullptr,
                                   arguments.data(), ::environ);
   (void)::posix_spawn_file_actions_destroy(&actions);
   if (error != 0) return FailErrno("start", "the object store reader", error);

@@ -2,8 +2,11 @@
 
 #include <fcntl.h>
 #include <grp.h>
+#include <linux/capability.h>
+#include <openssl/crypto.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/syscall.h>
 
 #include <csignal>
 
@@ -17,17 +20,28 @@ using nlohmann::json;
 
 constexpr unsigned kNobody = 65534;
 
+// In a container without CAP_SETUID, or a user namespace with a single user, root cannot become
+// another user. It then gives up its capabilities, which leaves it an ordinary user's rights.
+Status DropRoot() {
+  if (::setgroups(0, nullptr) == 0 && ::setresgid(kNobody, kNobody, kNobody) == 0 &&
+      ::setresuid(kNobody, kNobody, kNobody) == 0) {
+    return {};
+  }
+  __user_cap_header_struct header{_LINUX_CAPABILITY_VERSION_3, 0};
+  std::array<__user_cap_data_struct, _LINUX_CAPABILITY_U32S_3> none{};
+  if ((errno == EPERM || errno == EINVAL) && ::syscall(SYS_capset, &header, none.data()) == 0) {
+    return {};
+  }
+  return FailErrno("drop the privileges of", "root", errno);
+}
+
 // It reads what strangers send: nothing that it could write to or open is left to it.
 Status LeavePowers() {
   (void)std::signal(SIGPIPE, SIG_IGN);  // a connection that broke is an error like others
   const rlimit none{0, 0};
   (void)::setrlimit(RLIMIT_FSIZE, &none);
   (void)::setrlimit(RLIMIT_CORE, &none);
-  if (::geteuid() == 0 &&
-      (::setgroups(0, nullptr) != 0 || ::setresgid(kNobody, kNobody, kNobody) != 0 ||
-       ::setresuid(kNobody, kNobody, kNobody) != 0)) {
-    return FailErrno("drop the privileges of", "root", errno);
-  }
+  if (::geteuid() == 0) RETURN_IF_ERROR(DropRoot());
   (void)::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
   (void)::prctl(PR_SET_DUMPABLE, 0);
   return {};
@@ -89,16 +103,19 @@ Result<std::string> ReadFirstText(int in) {
 }
 
 Status ServeStore(int in, int out) {
-  if (kIsOneFile) return NeedsFullProgram("read an object store");
+  // The machine's OpenSSL configuration may name modules, which the static binary must not load.
+  if (kIsOneFile) (void)::OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, nullptr);
+  // SSL_CERT_FILE may name a file that only root can read.
+  SystemCas system_cas = ReadSystemCas(CaLocations::FromEnvironment());
   RETURN_IF_ERROR(LeavePowers());
   ASSIGN_OR_RETURN(const std::string text, ReadFirstText(in));
   ASSIGN_OR_RETURN(Access access, FromText(text));
   // Threads may still use them when this has returned.
   static std::unique_ptr<Exchange> exchange;
   static Listing listing;
-  const auto open = [&access]() -> Status {
-    ASSIGN_OR_RETURN(exchange, Exchange::Make(std::move(access)));
-    Connections connections(exchange->access());
+  const auto open = [&]() -> Status {
+    ASSIGN_OR_RETURN(exchange, Exchange::Make(std::move(access), std::move(system_cas)));
+    Connections connections(exchange->tls());
     ASSIGN_OR_RETURN(listing, ListPrefix(*exchange, connections));
     if (exchange->access().Field("insecureSkipVerify") == "true") {
       listing.notes.emplace_back(

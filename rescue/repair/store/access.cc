@@ -16,25 +16,6 @@ std::string_view SchemeOf(std::string_view from) {
   return scheme != from && compat::Contains(kSchemes, scheme) ? scheme : "";
 }
 
-// What copies the store's backups into the folder `backups`, for the program that is one file, which
-// does not read stores.
-std::string CopyCommand(const Access& access) {
-  const std::string path = access.Label().substr(access.scheme.size() + 3);
-  if (access.scheme == "gs") {
-    return "mkdir -p backups && gcloud storage rsync -r " + ShellWord(access.Label()) + " backups";
-  }
-  if (access.scheme == "oss") {
-    return "ossutil cp -r " + ShellWord(access.Label() + "/") + " backups/";
-  }
-  std::string backend = "swift,env_auth";
-  if (access.scheme == "abs") backend = "azureblob,env_auth,account=ACCOUNT";
-  if (access.scheme == "s3") backend = "s3,env_auth,provider=AWS";
-  if (access.scheme == "s3" && !access.endpoint.empty()) {
-    backend = fmt::format("s3,env_auth,provider=Other,endpoint=\"{}\"", access.endpoint);
-  }
-  return fmt::format("rclone copy {} backups", ShellWord(fmt::format(":{}:{}", backend, path)));
-}
-
 }  // namespace
 
 std::string Access::Label() const {
@@ -60,12 +41,6 @@ Result<Access> ReadAccess(std::string_view from, const AccessOptions& options) {
                 fmt::format("read {}: the URL has no bucket name", from),
                 "use a URL such as s3://BUCKET/PREFIX; abs://, gs://, swift:// and oss:// are also "
                 "supported");
-  }
-  if (kIsOneFile) {
-    access.endpoint = options.endpoint;
-    auto refused = NeedsFullProgram("read " + access.Label());
-    refused.error().hint = CopyCommand(access) + Offer("[; then use <--from> backups]");
-    return refused;
   }
   ASSIGN_OR_RETURN(access.secret, options.secret.empty()
                                       ? FindCredentials(access.scheme)

@@ -159,7 +159,6 @@ std::unexpected<Error> NotThere(std::string_view path) {
 
 Result<std::unique_ptr<RemoteFiles>> RemoteFiles::Open(
     const Access& access, const std::function<Result<ReaderPipes>()>& start) {
-  if (kIsOneFile) return NeedsFullProgram("read an object store");
   auto files = std::unique_ptr<RemoteFiles>(new RemoteFiles);
   ASSIGN_OR_RETURN(ReaderPipes pipes, ReachReader(start));
   files->reader_ = std::make_shared<Reader>(std::move(pipes));
