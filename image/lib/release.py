@@ -10,6 +10,7 @@ import hashlib
 import io
 import json
 import os
+import pathlib
 import re
 import subprocess
 import sys
@@ -20,23 +21,43 @@ from typing import Any
 TIME = int(os.environ["SOURCE_DATE_EPOCH"])
 UTC = datetime.datetime.fromtimestamp(TIME, datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
 BUILDS = ("release", "static", "static-arm64")
+CA_NOTICE = b"""/etc/ssl/certs/ca-certificates.crt contains Mozilla's CA certificates, copyright Mozilla
+Contributors, from Debian's package ca-certificates. The release's software bill of materials has
+its version. Its source is at https://sources.debian.org/src/ca-certificates/, under this license:
+
+"""
 
 
 def archive(files: dict[str, tuple[int, bytes]]) -> bytes:
-    """A tar file with {name: (mode, content)}."""
+    """A tar file with {name: (mode, content)}. A name that ends with a slash is a directory."""
     with io.BytesIO() as out:
         with tarfile.open(fileobj=out, mode="w", format=tarfile.USTAR_FORMAT) as tar:
             for name, (mode, content) in files.items():
                 entry = tarfile.TarInfo(name)
                 entry.mode, entry.size, entry.mtime = mode, len(content), TIME
+                entry.type = tarfile.DIRTYPE if name.endswith("/") else tarfile.REGTYPE
                 tar.addfile(entry, io.BytesIO(content))
         return out.getvalue()
+
+
+def ca_files() -> dict[str, tuple[int, bytes]]:
+    """Returns the CA bundle of the container image, its license and their directories.
+
+    The workshop's own bundle is not used, because it is a copy of the host's, which may include private CAs."""
+    certificates = sorted(pathlib.Path("/usr/share/ca-certificates/mozilla").glob("*.crt"), key=os.fsencode)
+    if not certificates:
+        sys.exit("release.py: the container image needs the package ca-certificates")
+    files = {"etc/ssl/certs/ca-certificates.crt": b"".join(path.read_bytes().strip() + b"\n" for path in certificates),
+             "usr/share/doc/ca-certificates/copyright": CA_NOTICE + pathlib.Path("/usr/share/common-licenses/MPL-2.0").read_bytes()}
+    directories = sorted(f"{parent}/" for name in files for parent in pathlib.PurePath(name).parents if parent.name)
+    return {**{name: (0o755, b"") for name in directories}, **{name: (0o644, content) for name, content in files.items()}}
 
 
 def oci(version: str, path: str, *programs: str) -> None:
     """Writes a container image as an OCI layout (opencontainers/image-spec, image-layout.md).
 
-    Each of `programs` is ARCHITECTURE=PATH and becomes one layer with one file. Several make a multi-architecture image."""
+    Each of `programs` is ARCHITECTURE=PATH and becomes one layer, with the CA certificates. Several make a
+    multi-architecture image."""
     blobs: dict[str, tuple[int, bytes]] = {}
 
     def blob(kind: str, content: bytes | dict[str, Any]) -> dict[str, Any]:
@@ -50,7 +71,7 @@ def oci(version: str, path: str, *programs: str) -> None:
 
     def image(architecture: str, program: str) -> dict[str, Any]:
         with open(program, "rb") as file:
-            layer = blob("layer.v1.tar", archive({"etcd-rescue": (0o755, file.read())}))
+            layer = blob("layer.v1.tar", archive({"etcd-rescue": (0o755, file.read()), **ca_files()}))
         platform = {"architecture": architecture, "os": "linux"}
         config = blob("config.v1+json", {"created": UTC, **platform, "config": {"Entrypoint": ["/etcd-rescue"]},
                                          "rootfs": {"type": "layers", "diff_ids": [layer["digest"]]}})
@@ -130,7 +151,7 @@ def sbom(version: str, dpkg_info: str, manifest: str, path: str) -> None:
     """What was compiled and linked in, and what the rescue image holds (SPDX 2.3)."""
     with open(manifest, encoding="utf-8") as file:
         packed = {(package["name"], package["version"]) for package in json.load(file)["packages"]}
-    packed |= with_versions(dpkg_info, {"grub-pc-bin"})  # the BIOS loader
+    packed |= with_versions(dpkg_info, {"grub-pc-bin", "ca-certificates"})  # the BIOS loader, and the container image's CAs
     linked = compiled_from(dpkg_info)
     ours = {"name": "etcd-rescue", "SPDXID": "SPDXRef-etcd-rescue", "versionInfo": version, "downloadLocation": "NOASSERTION",
             "licenseDeclared": "Apache-2.0", "filesAnalyzed": False}

@@ -12,12 +12,13 @@ import subprocess
 import sys
 
 import publishing
+import stubs
 from etcdlab import check, folder, network, tier
 from terminals import Pty
 
 REPOSITORY = tier.REPOSITORY
 SURVIVOR = os.path.join(REPOSITORY, "tests/fixtures/survivors/3516-leader.tar.xz")
-LARGEST = 20 * 10**6   # bytes of the static binary; 6 MB of it are OpenSSL, for connections to other members
+LARGEST = 20 * 10**6   # bytes of the static binary; 6 MB of it are OpenSSL, for other members and object stores
 MACHINE = {"amd64": (), "arm64": ("/qemu-aarch64",)}
 ARCHIVE = {"amd64": "etcd-rescue-x86_64.tar.gz", "arm64": "etcd-rescue-aarch64.tar.gz"}
 PATIENCE = 60
@@ -143,6 +144,31 @@ def in_an_initramfs(bench):
     return "without /proc and /dev"
 
 
+def object_store_on_arm64(bench):
+    """The arm64 binary reads an S3 store over TLS. The suite stores does much more with the one for amd64.
+
+    Under QEMU the program cannot start itself, so the reader waits at the pipes that the rescue image uses."""
+    root, pipes = bench.path("root"), "/run/etcd-rescue-store"
+    for directory in (pipes, "/etc/ssl/certs"):
+        os.makedirs(root + directory)
+    bench.place(root, "arm64")
+    key, ca = stubs.certificate(bench, "store.test")
+    shutil.copy(ca, root + "/etc/ssl/certs/ca-certificates.crt")
+    with open(root + "/etc/hosts", "w", encoding="ascii") as hosts:
+        hosts.write("127.0.0.1 store.test\n")
+    for name in ("ask", "answer"):
+        os.mkfifo(f"{root}{pipes}/{name}")
+    program = [CHROOT, root, *MACHINE["arm64"], "/etcd-rescue"]
+    with stubs.serve(stubs.S3(), key) as port, subprocess.Popen([*program, "read-store", "--pipes", pipes], env={}) as reader:
+        try:
+            listed = bench.run([*program, "backups", "--from", "s3://bucket", "--store-endpoint", f"https://store.test:{port}", "--json"],
+                               env={"AWS_ACCESS_KEY_ID": "AKIDSTUB", "AWS_SECRET_ACCESS_KEY": "hush"}, timeout=10 * PATIENCE)
+        finally:
+            reader.kill()
+    check(re.search(r'"reachable_revision": ?68\b', listed), "the backups were not read: " + listed)
+    return "a full snapshot and a delta"
+
+
 # -- packages
 
 def package(bench):
@@ -248,6 +274,7 @@ ALL = {
     "debian-11": functools.partial(in_a_tree, suite="bullseye", architecture="amd64"),
     "debian-13": functools.partial(in_a_tree, suite="trixie", architecture="amd64"),
     "initramfs": in_an_initramfs,
+    "object-store-arm64": object_store_on_arm64,
     "package": package,
     "container": container,
     "install": install,

@@ -64,6 +64,9 @@ def check_image(release, version):
                 tarfile.open(f"{release}/etcd-rescue-{MACHINES[architecture]}.tar.gz") as archive:
             check(layer.extractfile("etcd-rescue").read() == archive.extractfile("bin/etcd-rescue").read(),
                   f"the image for {architecture} has a different binary")
+            check(layer.extractfile("etc/ssl/certs/ca-certificates.crt").read().count(b"BEGIN CERTIFICATE") > 100 and
+                  b"Mozilla Public License" in layer.extractfile("usr/share/doc/ca-certificates/copyright").read(),
+                  f"the image for {architecture} lacks the CA certificates or their license")
 
 
 def check_publishing(release, work):
