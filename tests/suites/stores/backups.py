@@ -27,7 +27,7 @@ def _write(folder, kind, first, last, number, data):
 
 
 def make(bench, folder):
-    """FOLDER/v2/Full-..., Incr-...; gzip, as most clusters have it."""
+    """FOLDER/v2/Full-..., Incr-...; gzip, as most clusters have it. Returns the keys that etcd had at the end."""
     objects = os.path.join(folder, "v2")
     os.makedirs(objects)
     member = Member(bench, VERSION, "source")
@@ -53,7 +53,9 @@ def make(bench, folder):
         events = [change(number) for _ in range(CHANGES)]
         text = json.dumps([{"etcdEvent": event, "time": "2026-12-18T05:00:00Z"} for _, event in events], separators=(",", ":")).encode()
         _write(objects, "Incr", events[0][0], events[-1][0], number + 1, text + hashlib.sha256(text).digest())
+    _, keys = member.client.range_all()
     member.stop()
+    return keys
 
 
 def make_large(bench, folder):

@@ -11,6 +11,8 @@ import time
 
 import backups
 import credential_cases
+import machine_cases
+import pod
 import servers
 import service_cases
 import weather
@@ -18,16 +20,17 @@ from etcdlab import bolt, check
 from program import Run
 
 MEMBER = ["--name", "one", "--peer-url", "http://10.0.0.1:2380", "--initial-cluster-token", "stores"]
-AN_HOUR_AHEAD = ["faketime", "-f", "+1h"]
+# The cases whose names begin with this run the static binary.
+STATIC = "static-"
 
 
 def content(data_dir):
     return bolt.Backend(os.path.join(data_dir, "member/snap/db")).buckets()
 
 
-def restore(bench, name, place, *options, before=()):
+def restore(bench, name, place, *options):
     data_dir = bench.path(name)
-    return data_dir, Run(bench, ["apply", data_dir, "--strategy", "restore", "--yes", "--from", place], *MEMBER, *options, before=before)
+    return data_dir, Run(bench, ["apply", data_dir, "--strategy", "restore", "--yes", "--from", place], *MEMBER, *options)
 
 
 def from_folder(bench):
@@ -47,18 +50,18 @@ def secrets_in(options):
             yield from (secret for secret in re.findall(r"[\w+/=-]{12,}", text.read()) if "Key" not in secret and "http" not in secret)
 
 
-def same_as_from_a_folder(bench, server, before=()):
+def same_as_from_a_folder(bench, server):
     servers.installed()
     folder, expected = from_folder(bench)
     with server(bench, folder) as (_, place, options):
-        listed = Run(bench, ["backups", "--from", place], *options, before=before)
+        listed = Run(bench, ["backups", "--from", place], *options)
         check(listed.status == 0 and len(listed.answer["backups"]["store"]["objects"]) == 1 + backups.DELTAS, "backups: " + listed.printed)
-        data_dir, run = restore(bench, "from-store", place, *options, before=before)
+        data_dir, run = restore(bench, "from-store", place, *options)
         check(run.status == 0, "no restore: " + run.printed)
         check(content(data_dir) == expected, "another key space than from a folder")
         for each in (listed, run):
             each.tells_no(list(secrets_in(options)))
-        denied = Run(bench, ["backups", "--from", place + "-not-there"], *options, before=before)
+        denied = Run(bench, ["backups", "--from", place + "-not-there"], *options)
         check(denied.status != 0 and denied.code(), "a prefix without backups is no error")
     return "a full and %d deltas, restored as from a folder" % backups.DELTAS
 
@@ -77,7 +80,7 @@ def deleted_and_overwritten(bench):
         servers.ask(port, "DELETE", excluded, headers=anybody)
         data_dir, run = restore(bench, "from-store", place, *options)
         check(run.status == 0 and content(data_dir) == expected, "no restore: " + run.printed)
-        check("were deleted" in run.printed and "were overwritten" in run.printed, "nobody says so: " + run.printed)
+        check("1 object was deleted" in run.printed and "1 object was overwritten" in run.printed, "nobody says so: " + run.printed)
     return "both are used as they were"
 
 
@@ -149,15 +152,25 @@ def case(function, *arguments, **more):
     return lambda bench: function(bench, *arguments, **more)
 
 
-GROUPS = [
-    {"bad-weather": case(in_bad_weather, 1000)},
-    {"swift-as-s3": case(same_as_from_a_folder, servers.swift_as_s3)},
-    {"swift": case(same_as_from_a_folder, servers.swift_with_keystone)},
-    {"clock-an-hour-ahead": case(same_as_from_a_folder, servers.swift_as_s3, before=AN_HOUR_AHEAD)},
-    {"azure": case(same_as_from_a_folder, servers.azurite)},
-    {"google": case(same_as_from_a_folder, servers.google)},
-    {"s3-with-versions": case(same_as_from_a_folder, servers.moto)},
-    {"deleted-and-overwritten": deleted_and_overwritten},
-    {"through-a-proxy": through_a_proxy},
-    {"a-gibibyte": a_gibibyte},
-] + [{name: function} for name, function in {**service_cases.CASES, **credential_cases.CASES}.items()]
+CASES = {
+    "bad-weather": case(in_bad_weather, 1000),
+    "swift-as-s3": case(same_as_from_a_folder, servers.swift_as_s3),
+    "swift": case(same_as_from_a_folder, servers.swift_with_keystone),
+    "clock-an-hour-ahead": case(same_as_from_a_folder, functools.partial(servers.swift_as_s3, seconds_behind=3600)),
+    "azure": case(same_as_from_a_folder, servers.azurite),
+    "google": case(same_as_from_a_folder, servers.google),
+    "s3-with-versions": case(same_as_from_a_folder, servers.moto),
+    "deleted-and-overwritten": deleted_and_overwritten,
+    "through-a-proxy": through_a_proxy,
+    "a-gibibyte": a_gibibyte,
+    **service_cases.CASES,
+    **credential_cases.CASES,
+    **machine_cases.CASES,
+}
+STATIC_CASES = {
+    **CASES,
+    "bad-weather": case(in_bad_weather, 100),
+    "other-distributions": machine_cases.other_distributions,
+    "pod": pod.restore_with_gardeners_flags,
+}
+GROUPS = [{name: function} for name, function in CASES.items()] + [{STATIC + name: function} for name, function in STATIC_CASES.items()]

@@ -149,7 +149,9 @@ def azurite(bench, folder):
 # -- OpenStack: Swift, and what of Keystone a client sees
 
 SWIFT = """
-import sys
+import sys, time
+real_time = time.time
+time.time = lambda: real_time() - int(sys.argv[4])
 from swift.common import utils
 utils.set_swift_dir(sys.argv[1])
 from swift.common.wsgi import run_wsgi
@@ -164,6 +166,7 @@ swift_dir = %(folder)s
 devices = %(folder)s/disks
 mount_check = false
 fallocate_reserve = 0
+%(tls)s
 [pipeline:main]
 pipeline = %(pipeline)s
 [app:%(kind)s-server]
@@ -193,8 +196,10 @@ use = egg:swift#dlo
 
 
 @contextlib.contextmanager
-def swift(bench, folder, segments):
-    """Gives its port and a token. `segments`: how many parts the upload of the full has."""
+def swift(bench, folder, segments, seconds_behind=0, tls=None):
+    """Yields its port and a token. The full snapshot is uploaded in `segments` parts.
+
+    `tls` is the port of a second proxy server that uses TLS, and the file with its key and certificate."""
     place, base = bench.path("swift"), process.reserve_ports()
     os.makedirs(os.path.join(place, "disks", "d1"))
     with open(os.path.join(place, "swift.conf"), "w") as conf:
@@ -205,19 +210,24 @@ def swift(bench, folder, segments):
             ring = os.path.join(place, kind + ".builder")
             for arguments in (["create", "2", "1", "1"], ["add", "r1z1-127.0.0.1:%d/d1" % (base + number), "1"], ["rebalance"]):
                 bench.tool("swift-ring-builder", ring, *arguments, accept=(0, 1))
-        ports = []
-        for number, kind in enumerate(("account", "container", "object", "proxy"), 1):
+
+        def start(kind, port, settings=""):
             pipeline = kind + "-server"
             if kind == "proxy":
                 pipeline = "catch_errors gatekeeper cache listing_formats s3api tempauth slo dlo proxy-server"
-            conf = os.path.join(place, kind + ".conf")
-            with open(conf, "w") as text:
-                text.write(SWIFT_SERVER % {"port": base + number, "folder": place, "pipeline": pipeline, "kind": kind})
+            name = "swift-%s-%d" % (kind, port)
+            with open(os.path.join(place, name + ".conf"), "w") as conf:
+                conf.write(SWIFT_SERVER % {"port": port, "folder": place, "pipeline": pipeline, "kind": kind, "tls": settings})
                 if kind == "proxy":
-                    text.write(SWIFT_PROXY % {"memcache": base})
-            ports.append(base + number)
-            stack.enter_context(running(bench, "swift-" + kind, ["/usr/bin/python3", "-c", SWIFT, place, conf, kind + "-server"], ports[-1:]))
-        port = ports[-1]
+                    conf.write(SWIFT_PROXY % {"memcache": base})
+            command = ["/usr/bin/python3", "-c", SWIFT, place, conf.name, kind + "-server", str(seconds_behind)]
+            stack.enter_context(running(bench, name, command, [port]))
+
+        for number, kind in enumerate(("account", "container", "object", "proxy"), 1):
+            start(kind, base + number)
+        port = base + 4
+        if tls:
+            start("proxy", tls[0], "cert_file = {0}\nkey_file = {0}".format(tls[1]))
         token = ask(port, "GET", "/auth/v1.0", headers={"X-Auth-User": "test:tester", "X-Auth-Key": "testing"}).getheader("X-Auth-Token")
         head = {"X-Auth-Token": token}
         ask(port, "PUT", "/v1/AUTH_test/" + BUCKET, headers=head)
@@ -271,9 +281,11 @@ def s3_way_to_swift(bench, port):
 
 
 @contextlib.contextmanager
-def swift_as_s3(bench, folder):
+def swift_as_s3(bench, folder, seconds_behind=0):
     """It checks signatures and clocks."""
-    with swift(bench, folder, segments=1) as (port, _):
+    with swift(bench, folder, segments=1, seconds_behind=seconds_behind) as (port, token):
+        date = ask(port, "HEAD", "/v1/AUTH_test", headers={"X-Auth-Token": token}).getheader("Date")
+        check(time.time() - email.utils.parsedate_to_datetime(date).timestamp() >= seconds_behind, "Swift's clock is not behind: " + date)
         yield s3_way_to_swift(bench, port)
 
 

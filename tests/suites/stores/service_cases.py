@@ -153,7 +153,7 @@ def another_region_has_another_host(bench: Any) -> str:
         for endpoint in ("", "https://s3.us-east-1.amazonaws.com"):
             run = look(bench, "s3://bucket", {**S3_SECRET, "region": "us-east-1", "endpoint": endpoint}, "--store-ca", ca)
             finds_all(run)
-            check("were deleted" in run.printed, "the versions were not asked for at the right host: " + run.printed)
+            check("1 object was deleted" in run.printed, "the versions were not asked for at the right host: " + run.printed)
     return "what was deleted is found there, too"
 
 
@@ -178,7 +178,7 @@ def tags_that_cannot_be_read_hide_nothing(bench: Any) -> str:
     with stubs.serve(stubs.VersionedS3(tags=stubs.refusal(403, "AccessDenied"))) as port:
         run = look(bench, "s3://bucket", S3_SECRET, *at(port))
     finds_all(run)
-    check("were deleted" in run.printed and "not allowed to read the tags" in run.printed, "nobody says so: " + run.printed)
+    check("1 object was deleted" in run.printed and "not allowed to read the tags" in run.printed, "nobody says so: " + run.printed)
     return "the deleted delta is found"
 
 
