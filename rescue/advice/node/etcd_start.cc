@@ -1,11 +1,11 @@
 #include "rescue/advice/node/etcd_start.h"
 
-#include <charconv>
-
+#include "rescue/advice/node/accounts.h"
 #include "rescue/advice/node/address.h"
+#include "rescue/advice/node/docker.h"
 #include "rescue/advice/node/program_settings.h"
+#include "rescue/advice/node/settings_files.h"
 #include "rescue/advice/node/unit.h"
-#include "rescue/common/base/json.h"
 #include "rescue/common/base/text_encoding.h"
 
 namespace rescue::node {
@@ -29,20 +29,6 @@ constexpr std::string_view kMovedTo[] = {
     "/opt",
     "/srv"};
 
-// What a file says, or why it cannot be read.
-void TakeFile(const NodeFiles& files, std::string_view node_path, const NodeKind& kind,
-              Said& said) {
-  const auto path = files.Find(node_path);
-  if (!path) return;
-  said.path = *path;
-  auto manifest = ReadManifest(files.view(), *path, kind.form, files.Shown(*path), kind.variables);
-  if (manifest) {
-    said.manifest = *std::move(manifest);
-  } else {
-    said.warnings.push_back(manifest.error().message);
-  }
-}
-
 // kubelet starts a pod from every file of its folder, whatever it is called.
 void ReadFolder(const NodeFiles& files, const NodeKind& kind, Said& said) {
   const std::string folder = ParentPath(kind.manifest);
@@ -51,8 +37,10 @@ void ReadFolder(const NodeFiles& files, const NodeKind& kind, Said& said) {
     const bool is_called_so = name.find("etcd") != std::string::npos;
     if (name == usual || name.starts_with('.') || (said.manifest && !is_called_so)) continue;
     const std::string node_path = JoinPath(folder, name);
-    auto other = ReadNodeFile(files, node_path, kind.form);
-    if (!other && is_called_so && !said.manifest) said.warnings.push_back(other.error().message);
+    // Only a file with etcd in its name is taken for etcd's broken manifest.
+    Said ignored;
+    auto other = ReadSettingsFile(files, node_path, kind.form,
+                                  is_called_so && !said.manifest ? said : ignored);
     if (!other) continue;
     if (!said.manifest) {
       said.path = files.Find(node_path).value_or("");
@@ -117,6 +105,7 @@ void ReadSettings(const NodeFiles& files, Said& said) {
 void ReadService(const NodeFiles& files, std::string_view service, Said& said) {
   auto unit = ReadUnit(files, service);
   if (!unit) return;
+  AddFaults(unit->faults, said);
   // It may start a script, perhaps one that is called etcd.
   const std::string script =
       unit->command.empty() ? "" : files.Text(unit->command.front()).value_or("");
@@ -131,6 +120,7 @@ void ReadService(const NodeFiles& files, std::string_view service, Said& said) {
     if (file != unit->places.end()) where.place = file->second;
   }
   manifest.directory = unit->directory;
+  LocateDockerVolumes(files, manifest.mounts);
   const bool says_nothing = manifest.data_dir.empty() && manifest.config_file.empty();
   const std::string usual = UsualDirectory(manifest);
   if (says_nothing && !manifest.shell_command && manifest.mounts.empty() &&
@@ -185,235 +175,6 @@ void ReadPod(const NodeFiles& files, const NodeKind& row, Said& said) {
     }
   }
 }
-
-// With a configuration file etcd ignores its flags.
-void FollowConfigFile(const NodeFiles& files, Said& said) {
-  Manifest& manifest = *said.manifest;
-  if (manifest.config_file.empty()) return;
-  const std::string path = HostPath(manifest, manifest.config_file).value_or(manifest.config_file);
-  auto config = ReadNodeFile(files, path, ManifestForm::kYaml);
-  if (!config) {
-    if (!IsNotFound(config.error())) said.warnings.push_back(config.error().message);
-    return;
-  }
-  for (const std::string& note : std::exchange(config->notes, {})) {
-    said.warnings.push_back(fmt::format("{}: {}", files.Shown(path.substr(1)), note));
-  }
-  config->image = manifest.image;
-  config->version = manifest.version;
-  config->program = manifest.program;
-  config->mounts = manifest.mounts;
-  config->flags = manifest.flags;
-  config->directory = manifest.directory;
-  manifest = *std::move(config);
-}
-
-// From a path that etcd sees to that of the node.
-void FollowMounts(Said& said) {
-  Manifest& etcd = *said.manifest;
-  for (std::string* const path : {&etcd.data_dir, &etcd.wal_dir}) {
-    if (!path->empty() && !path->starts_with('/')) *path = NormalPath(etcd.directory + "/" + *path);
-  }
-  if (!etcd.data_dir.empty()) {
-    said.data_directory = HostPath(etcd, etcd.data_dir).value_or(etcd.data_dir);
-  }
-}
-
-std::optional<std::uint32_t> ParseId(std::string_view text) {
-  std::uint32_t id = 0;
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), id);
-  return error == std::errc() && end == text.end() ? std::optional(id) : std::nullopt;
-}
-
-// "UID[:GID]". A name would have to be looked up in the container's image.
-std::optional<EtcdUser> ParseContainerUser(std::string_view text) {
-  const std::size_t colon = std::min(text.find(':'), text.size());
-  const auto uid = ParseId(text.substr(0, colon));
-  if (!uid || *uid == 0) return std::nullopt;
-  return EtcdUser{std::to_string(*uid), *uid,
-                  ParseId(text.substr(std::min(colon + 1, text.size()))).value_or(0)};
-}
-
-// Reads /etc/passwd itself, because the node may be a disk, and the static binary has no name
-// service.
-std::optional<EtcdUser> FindUser(const NodeFiles& files, const std::string& user) {
-  const std::string passwd = user.empty() ? "" : files.Text("/etc/passwd").value_or("");
-  for (const auto line : std::views::split(passwd, '\n')) {
-    std::vector<std::string> fields;
-    for (const auto field : std::views::split(line, ':')) {
-      fields.emplace_back(std::string_view(field));
-    }
-    if (fields.size() < 4 || (fields[0] != user && fields[2] != user)) continue;
-    const auto uid = ParseId(fields[2]);
-    if (uid) return EtcdUser{fields[0], *uid, ParseId(fields[3]).value_or(*uid)};
-  }
-  return std::nullopt;
-}
-
-using Json = nlohmann::json;
-
-// The etcds among the containers of Docker and Podman. What cannot be read is passed over with a
-// warning.
-class Containers {
- public:
-  Containers(const NodeFiles& files, std::string_view named) : files_(files), named_(named) {}
-
-  void TakeDocker(bool all) {
-    const std::string moved = SettingIn(files_, "/etc/docker/daemon.json", "--data-root");
-    for (const std::string& root : {moved.empty() ? std::string("/var/lib/docker") : moved,
-                                    std::string("/var/snap/docker/common/var-lib-docker")}) {
-      for (const std::string& id : files_.Names(root + "/containers")) {
-        const std::string path = fmt::format("{}/containers/{}/config.v2.json", root, id);
-        ReadJson(path, [&](const Json& docker) {
-          if (!all && !docker.value(Json::json_pointer("/State/Running"), false)) return;
-          Take("docker", LastName(docker.at("Name").get<std::string>()), path,
-               AsPodman(docker, root, id), ReadRestartPolicy(ParentPath(path)));
-        });
-      }
-    }
-  }
-
-  void TakePodman() {
-    auto settings = ReadVariableLines(files_.Text("/etc/containers/storage.conf").value_or(""));
-    const std::string& moved = settings["graphroot"];
-    const std::string folder =
-        (moved.empty() ? "/var/lib/containers/storage" : moved) + "/overlay-containers";
-    ReadJson(folder + "/containers.json", [&](const Json& containers) {
-      for (const Json& container : containers) {
-        const Json names = container.value("names", Json());
-        const auto name = names.empty() ? std::string() : names.at(0).get<std::string>();
-        if (name.empty() || IsKubelets(name)) continue;
-        const std::string path = fmt::format("{}/{}/userdata/config.json", folder,
-                                             container.at("id").get<std::string>());
-        // Podman keeps the restart policy in its database.
-        ReadJson(path, [&](const Json& podman) { Take("podman", name, path, podman, {}); });
-      }
-    });
-  }
-
-  std::vector<Said> Finish() { return std::move(found_); }
-
- private:
-  // These belong to a static pod.
-  static bool IsKubelets(std::string_view name) { return name.starts_with("k8s_"); }
-
-  template <typename Taker>
-  void ReadJson(const std::string& path, Taker take) {
-    if (!files_.Find(path)) return;
-    std::string fault;
-    try {
-      const auto document = ParseJson(files_.Text(path).value_or(""));
-      if (document) take(*document);
-      if (!document) fault = document.error().message;
-    } catch (const Json::exception& exception) {
-      fault = exception.what();
-    }
-    if (fault.empty()) return;
-    found_.emplace_back().warnings.push_back(
-        fmt::format("read {}: {}", Printable(path), Printable(fault)));
-  }
-
-  // What Docker writes in the form that Podman has, the OCI's.
-  Json AsPodman(const Json& docker, const std::string& root, const std::string& id) const {
-    Json command = docker.at("Args");
-    command.insert(command.begin(), docker.at("Path"));
-    const Json& config = docker.at("Config");
-    Json mounts = Json::array();
-    for (const Json& mount : docker.at("MountPoints")) {
-      const std::string volume = mount.value("Name", "");
-      mounts.push_back(
-          {{"destination", mount.at("Destination")},
-           {"source", volume.empty() ? mount.at("Source").get<std::string>()
-                                     : PlaceOf(fmt::format("{}/volumes/{}", root, volume))}});
-    }
-    const std::string layer =
-        files_.Text(fmt::format("{}/image/overlay2/layerdb/mounts/{}/mount-id", root, id))
-            .value_or("");
-    // From Docker 29 on containerd keeps it: it is there while the container runs.
-    const std::string own = layer.empty() ? fmt::format("{}/rootfs/overlayfs/{}", root, id)
-                                          : fmt::format("{}/overlay2/{}/merged", root, layer);
-    return {{"process",
-             {{"args", command},
-              {"env", config.at("Env")},
-              {"cwd", config.value("WorkingDir", "")},
-              {"user", config.value("User", "")}}},
-            {"root", {{"path", own}}},
-            {"mounts", mounts}};
-  }
-
-  Supervision ReadRestartPolicy(const std::string& directory) const {
-    const auto settings = ParseJson(files_.Text(directory + "/hostconfig.json").value_or(""));
-    const Json::json_pointer retries("/RestartPolicy/MaximumRetryCount");
-    if (!settings || !settings->is_object()) return {};
-    const std::string policy = TextAt(*settings, "/RestartPolicy/Name");
-    if (policy == "always") return {Fact::Yes(), Fact::Yes()};
-    // After a boot, it depends on how the container has ended.
-    if (policy == "unless-stopped") return {.restarts = Fact::Yes()};
-    if (policy != "on-failure") return {Fact::No(), Fact::No()};
-    const bool is_limited = settings->contains(retries) && settings->at(retries) != 0;
-    return {.restarts = is_limited ? Fact::Unknown() : Fact::Yes()};
-  }
-
-  // With a user namespace, the container's IDs are not those on the disk.
-  static std::optional<EtcdUser> UserOf(const Json& container) {
-    const Json user = container.at("process").value("user", Json());
-    if (user.is_string()) return ParseContainerUser(user.get<std::string>());
-    if (!user.is_object() || container.contains(Json::json_pointer("/linux/uidMappings"))) {
-      return std::nullopt;
-    }
-    return ParseContainerUser(fmt::format("{}:{}", user.value("uid", 0U), user.value("gid", 0U)));
-  }
-
-  // A volume may stand for a directory elsewhere, which is seen in it only while it is in use.
-  std::string PlaceOf(const std::string& volume) const {
-    const std::string device = SettingIn(files_, volume + "/opts.json", "--MountDevice");
-    return device.starts_with('/') ? device : volume + "/_data";
-  }
-
-  void Take(std::string_view program, const std::string& name, const std::string& path,
-            const Json& container, const Supervision& supervision) {
-    if (IsKubelets(name) || (!named_.empty() && name != named_)) return;
-    const Json& process = container.at("process");
-    auto command = process.at("args").get<std::vector<std::string>>();
-    Variables variables;
-    for (const Json& variable : process.at("env")) {
-      variables.merge(ReadVariableLines(variable.get<std::string>()));
-    }
-    // Its scripts start etcd, and know where.
-    if (variables["BITNAMI_APP_NAME"] == "etcd") {
-      command = {"etcd"};
-      variables.try_emplace("ETCD_DATA_DIR", "/bitnami/etcd/data");
-    }
-    if (!ArgumentsOfEtcd(WithoutShell(command, variables).command)) return;
-    Said said;
-    said.path = files_.Find(path).value_or("");
-    said.supervision = supervision;
-    said.user = UserOf(container);
-    said.container = {std::string(program), name};
-    said.kind = &WithPath(WithPath(KindOf("container"), "docker", program), "CONTAINER", name);
-    Manifest& etcd = said.manifest.emplace(
-        ManifestOf(command, variables, fmt::format("container {}", Printable(name))));
-    etcd.directory = process.value("cwd", "");
-    // What no mount holds is in the container's own layer, which is put together while it runs.
-    const auto root = container.at("root").at("path").get<std::string>();
-    const std::string stopped = ParentPath(root) + "/diff";
-    const bool runs = !files_.Names(root).empty();
-    etcd.mounts.push_back({"/", runs || files_.Names(stopped).empty() ? root : stopped});
-    for (const Json& mount : container.at("mounts")) {
-      etcd.mounts.push_back(
-          {mount.at("destination").get<std::string>(), mount.value("source", "")});
-    }
-    FollowConfigFile(files_, said);
-    if (etcd.data_dir.empty()) etcd.data_dir = UsualDirectory(etcd);
-    FollowMounts(said);
-    said.is_started_first = !runs && said.data_directory.starts_with(root);
-    found_.push_back(std::move(said));
-  }
-
-  const NodeFiles& files_;
-  std::string_view named_;
-  std::vector<Said> found_;
-};
 
 // What the distribution's etcd gets beside its own configuration, which is written at each start.
 void FollowDistribution(const NodeFiles& files, const NodeKind& kind, const ProgramSettings& told,
@@ -479,7 +240,7 @@ Said ReadEtcd(const NodeFiles& files, const NodeKind& kind) {
   Said said;
   const bool is_distribution = !kind.home.usual.empty();
   const ProgramSettings told(files, kind);
-  said.warnings = told.Faults();
+  told.ReportFaults(said);
   if (!kind.log.flag.empty()) said.log_file = told.Find(kind.log.flag, "", "");
   said.without_etcd = FindSettingWithoutEtcd(told, kind);
   said.member_hosts =
@@ -496,13 +257,18 @@ Said ReadEtcd(const NodeFiles& files, const NodeKind& kind) {
     const bool is_called_etcd = kind.container == "etcd" || kind.unit == "etcd";
     auto found = is_called_etcd ? ReadContainers(files, /*all=*/true, "etcd") : std::vector<Said>();
     for (Said& one : found) {
-      if (one.manifest) said = std::move(one);
+      if (!one.manifest) continue;
+      AddFaults(said.faults, one);
+      said = std::move(one);
     }
     said.kind = nullptr;
   } else if (!said.manifest && kind.form == ManifestForm::kPod) {
     ReadPod(files, kind, said);
   } else if (!said.manifest) {
+    // A distribution writes etcd's own configuration again at each start.
+    const auto faults = said.faults;
     TakeFile(files, manifest_path, kind, said);
+    if (is_distribution && kind.form == ManifestForm::kYaml) said.faults = faults;
   }
   ReadSupervisor(files, said.kind != nullptr ? *said.kind : kind, said);
   if (!said.manifest) return said;
@@ -519,14 +285,6 @@ Said ReadEtcd(const NodeFiles& files, const NodeKind& kind) {
   // Its configuration lies in the data directory, and may still name a former place; k0s' does not.
   if (!is_distribution || kind.form == ManifestForm::kK0s) FollowMounts(said);
   return said;
-}
-
-std::vector<Said> ReadContainers(const NodeFiles& files, bool all, std::string_view named) {
-  Containers containers(files, named);
-  containers.TakeDocker(all);
-  // Podman's files do not say which of them run.
-  if (all) containers.TakePodman();
-  return containers.Finish();
 }
 
 std::vector<const NodeKind*> OtherPods(const NodeFiles& files, const NodeKind& kind,

@@ -244,6 +244,12 @@ bool IsShell(std::string_view program) {
   return name == "sh" || name == "bash" || name == "ash" || name == "dash";
 }
 
+// Whether the word may stand before a program's name: "env", or an assignment such as "A=b".
+bool IsCommandPrefix(const std::string& word) {
+  const std::size_t end = word.find_first_of("=-/ ");
+  return LastName(word) == "env" || (end != std::string::npos && end > 0 && word[end] == '=');
+}
+
 // A script may start itself: `shells` is how many more are looked into.
 Start LookInShells(const std::vector<std::string>& command, const Variables& variables,
                    int& shells) {
@@ -298,7 +304,8 @@ std::optional<std::vector<std::string>> ArgumentsOfEtcd(const std::vector<std::s
     }
     if (name != "etcd" || is_option) return false;
     // Its data directory is called like that, too.
-    return i == 0 || command[i - 1] == "exec" || has_options;
+    const auto before = std::span(command).first(i);
+    return std::ranges::all_of(before, IsCommandPrefix) || before.back() == "exec" || has_options;
   };
   for (std::size_t i = 0; i < command.size(); ++i) {
     if (IsShell(command[i])) break;

@@ -6,6 +6,7 @@
 #include <exception>
 #include <sstream>
 
+#include "rescue/advice/node/config_values.h"
 #include "rescue/advice/node/node_files.h"
 #include "rescue/common/base/json.h"
 #include "rescue/common/base/text_encoding.h"
@@ -112,14 +113,17 @@ class Guard final : public YAML::EventHandler {
   std::map<YAML::anchor_t, std::size_t> sizes_;  // in nodes, of what an alias stands for
 };
 
+using ParsedManifest = std::expected<Manifest, LineFault>;
+
 // `line` counts from 0, as the parser's marks do; -1: it is about the whole file.
-std::unexpected<Error> Damaged(std::string_view path, std::string_view reason, int line = -1) {
-  return Fail(
-      ErrorKind::kDataDamaged, "manifest-damaged",
-      line < 0 ? fmt::format("read {}: {}", Printable(path), reason)
-               : fmt::format("line {} of {}: {}", line + 1, Printable(path), reason),
-      "the data can be repaired without the manifest, but restore a valid manifest before the "
-      "node starts");
+std::unexpected<LineFault> Damaged(std::string_view reason, int line = -1) {
+  return std::unexpected(LineFault{line + 1, std::string(reason)});
+}
+
+std::unexpected<Error> ManifestError(std::string_view path, const LineFault& fault) {
+  return Fail(ErrorKind::kDataDamaged, "manifest-damaged", fault.Text(path),
+              "the data can be repaired without the manifest, but restore a valid manifest before "
+              "the node starts");
 }
 
 // Text of a scalar; empty for anything else.
@@ -275,16 +279,16 @@ void TakeValues(Manifest& manifest, const Settings& settings) {
   }
 }
 
-Result<Manifest> FromPod(const YAML::Node& pod, std::string_view path, ManifestForm form) {
+ParsedManifest FromPod(const YAML::Node& pod, std::string_view path, ManifestForm form) {
   const YAML::Node kind = Field(pod, "kind");
-  if (!kind.IsDefined()) return Damaged(path, "the manifest has no \"kind: Pod\" line");
+  if (!kind.IsDefined()) return Damaged("the manifest has no \"kind: Pod\" line");
   if (Text(kind) != "Pod") {
-    return Damaged(path, fmt::format("the kind is {}, not Pod", Printable(Text(kind), 40)),
+    return Damaged(fmt::format("the kind is {}, not Pod", Printable(Text(kind), 40)),
                    kind.Mark().line);
   }
   const YAML::Node container =
       form == ManifestForm::kApiServer ? OnlyContainer(pod) : EtcdContainer(pod);
-  if (!container.IsDefined()) return Damaged(path, "the manifest has no container that runs etcd");
+  if (!container.IsDefined()) return Damaged("the manifest has no container that runs etcd");
 
   const Variables variables = ReadVariables(container);
   std::vector<std::string> words = Texts(Field(container, "command"));
@@ -354,8 +358,8 @@ void TakeK0sCluster(const YAML::Node& config, Manifest& manifest) {
 }
 
 // Of several documents the one that starts etcd; the others' faults do not count.
-Result<Manifest> FromYaml(const std::string& text, std::string_view path, ManifestForm form) {
-  std::optional<Result<Manifest>> first_fault;
+ParsedManifest FromYaml(const std::string& text, std::string_view path, ManifestForm form) {
+  std::optional<ParsedManifest> first_fault;
   for (const YAML::Node& document : YAML::LoadAll(text)) {
     if (!document.IsDefined() || document.IsNull()) continue;
     if (form == ManifestForm::kPod || form == ManifestForm::kApiServer) {
@@ -364,7 +368,7 @@ Result<Manifest> FromYaml(const std::string& text, std::string_view path, Manife
       if (!first_fault) first_fault = std::move(manifest);
       continue;
     }
-    if (!document.IsMap()) return Damaged(path, YamlFault(kNoField), document.Mark().line);
+    if (!document.IsMap()) return Damaged(YamlFault(kNoField), document.Mark().line);
     Manifest manifest;
     const Settings settings =
         form == ManifestForm::kK0s ? ReadK0s(document, path) : ReadConfigFile(document, path);
@@ -373,12 +377,13 @@ Result<Manifest> FromYaml(const std::string& text, std::string_view path, Manife
     }
     TakeValues(manifest, settings);
     if (form == ManifestForm::kK0s) TakeK0sCluster(document, manifest);
+    if (form == ManifestForm::kYaml) manifest.faults = FindRejectedValues(document);
     return manifest;
   }
-  return first_fault ? *std::move(first_fault) : Damaged(path, "it is empty");
+  return first_fault ? *std::move(first_fault) : Damaged(kFileIsEmpty);
 }
 
-Result<Manifest> FromText(const std::string& text, std::string_view path, ManifestForm form) {
+ParsedManifest FromText(const std::string& text, std::string_view path, ManifestForm form) {
   try {
     // Before the parser builds a tree from it.
     std::istringstream stream(text);
@@ -388,11 +393,11 @@ Result<Manifest> FromText(const std::string& text, std::string_view path, Manife
     }
     return FromYaml(text, path, form);
   } catch (const Refused& refused) {
-    return Damaged(path, refused.reason);
+    return Damaged(refused.reason);
   } catch (const YAML::Exception& exception) {
-    return Damaged(path, Printable(YamlFault(exception.msg)), exception.mark.line);
+    return Damaged(Printable(YamlFault(exception.msg)), exception.mark.line);
   } catch (const std::exception& exception) {
-    return Damaged(path, Printable(std::string_view(exception.what())));
+    return Damaged(Printable(std::string_view(exception.what())));
   }
 }
 
@@ -454,18 +459,21 @@ std::vector<Mount> MountsOf(const std::vector<std::string>& command) {
   }
   for (const std::string& mount : ContainerOptions(command, "", "--mount")) {
     Mount& found = mounts.emplace_back();
+    std::string subpath;
     for (const std::string& field : SplitList(mount)) {
       const std::string name = field.substr(0, field.find('='));
       const std::string value = field.substr(std::min(name.size() + 1, field.size()));
       if (name == "src" || name == "source") found.host_path = place_of(value);
       if (name == "dst" || name == "destination" || name == "target") found.container_path = value;
+      if (name == "volume-subpath" || name == "subpath") subpath = "/" + value;
     }
+    found.host_path += subpath;
   }
   return mounts;
 }
 
-Result<Manifest> ParseText(const std::string& text, std::string_view path, ManifestForm form,
-                           const Variables& variables) {
+ParsedManifest ParseText(const std::string& text, std::string_view path, ManifestForm form,
+                         const Variables& variables) {
   if (form == ManifestForm::kVariables) return ManifestOf({}, ReadVariableLines(text), path);
   if (form == ManifestForm::kArguments) {
     std::vector<std::string> command = {"etcd"};
@@ -485,6 +493,9 @@ Result<Manifest> ParseText(const std::string& text, std::string_view path, Manif
         fmt::format("line {} has a tab or a non-breaking space where YAML requires plain spaces, "
                     "so etcd cannot be started from this file",
                     line));
+    again->faults.insert(again->faults.begin(),
+                         {static_cast<int>(line),
+                          "it has a tab or a non-breaking space where YAML requires plain spaces"});
     return again;
   }
   return read;
@@ -540,11 +551,23 @@ Manifest ManifestOf(const std::vector<std::string>& command, const Variables& en
   return manifest;
 }
 
-Result<Manifest> ParseManifest(std::string_view bytes, std::string_view path, ManifestForm form,
+std::string LineFault::Text(std::string_view file) const {
+  return line == 0 ? fmt::format("read {}: {}", Printable(file), reason)
+                   : fmt::format("line {} of {}: {}", line, Printable(file), reason);
+}
+
+Result<Manifest> ParseManifest(std::string_view text, std::string_view path, ManifestForm form,
                                const Variables& variables) {
-  if (bytes.size() > kMaxManifestBytes) return Damaged(path, "it is larger than 1 MiB");
+  auto manifest = ParseSettings(text, path, form, variables);
+  if (!manifest) return ManifestError(path, manifest.error());
+  return *std::move(manifest);
+}
+
+ParsedManifest ParseSettings(std::string_view bytes, std::string_view path, ManifestForm form,
+                             const Variables& variables) {
+  if (bytes.size() > kMaxManifestBytes) return Damaged("it is larger than 1 MiB");
   std::string text = PlainText(bytes);
-  if (Trimmed(text).empty()) return Damaged(path, "it is empty");
+  if (Trimmed(text).empty()) return Damaged(kFileIsEmpty);
   // JSON is YAML, except for what it does with letters beyond the first 65536.
   if (const auto document =
           Trimmed(text).starts_with('{') ? ParseJson(text) : Result<nlohmann::json>();
@@ -555,6 +578,9 @@ Result<Manifest> ParseManifest(std::string_view bytes, std::string_view path, Ma
   if (const std::size_t line = manifest ? LineNotInUtf8(text) : 0; line != 0) {
     manifest->notes.push_back(
         fmt::format("line {} is not valid UTF-8: save the file as UTF-8", line));
+    if (form != ManifestForm::kVariables && form != ManifestForm::kArguments) {
+      manifest->faults.push_back({static_cast<int>(line), "it is not valid UTF-8"});
+    }
   }
   return manifest;
 }
@@ -578,23 +604,31 @@ Variables ReadVariableLines(std::string_view text) {
 Result<Manifest> ReadManifest(const FileView& volume, std::string_view path, ManifestForm form,
                               std::string_view shown, const Variables& variables) {
   const auto bytes = ReadWhole(volume, path, kMaxManifestBytes);
-  if (!bytes && bytes.error().code == "too-large") return Damaged(shown, "it is larger than 1 MiB");
+  if (!bytes && bytes.error().code == "too-large")
+    return ManifestError(shown, {0, "it is larger than 1 MiB"});
   if (!bytes) return Fail(bytes.error());
   return ParseManifest(AsText(*bytes), shown, form, variables);
 }
 
-std::optional<std::string> HostPath(const Manifest& manifest, std::string_view container_path) {
+const Mount* FindMount(const Manifest& manifest, std::string_view container_path) {
   const std::string path = NormalPath(container_path);
-  std::string best_at;
-  std::optional<std::string> found;
+  std::size_t longest = 0;
+  const Mount* found = nullptr;
   for (const Mount& mount : manifest.mounts) {
     const std::string at = NormalPath(mount.container_path);
-    const auto rest = After(path, at);
-    if (!rest || (found && at.size() <= best_at.size())) continue;
-    best_at = at;
-    found = NormalPath(fmt::format("{}/{}", mount.host_path, *rest));
+    if (!After(path, at) || at.size() <= longest) continue;
+    longest = at.size();
+    found = &mount;
   }
   return found;
+}
+
+std::optional<std::string> HostPath(const Manifest& manifest, std::string_view container_path) {
+  const Mount* const mount = FindMount(manifest, container_path);
+  if (mount == nullptr) return std::nullopt;
+  const std::string path = NormalPath(container_path);
+  return NormalPath(
+      fmt::format("{}/{}", mount->host_path, *After(path, NormalPath(mount->container_path))));
 }
 
 }  // namespace rescue::node

@@ -13,6 +13,8 @@ namespace rescue::node {
 struct Mount {
   std::string container_path;
   std::string host_path;
+  // The device or export that has the data, if the runtime has not mounted it at `host_path` now.
+  std::string unmounted = {};
   bool operator==(const Mount&) const = default;
 };
 
@@ -26,6 +28,16 @@ struct Origin {
     return name.empty() || place.empty() ? name + place : name + " in " + place;
   }
   bool operator==(const Origin&) const = default;
+};
+
+// What is wrong in a file of settings.
+struct LineFault {
+  int line = 0;  // 0 if it concerns the whole file
+  std::string reason;
+
+  // Returns "line 4 of etcd.yaml: REASON".
+  std::string Text(std::string_view file) const;
+  bool operator==(const LineFault&) const = default;
 };
 
 // Flags win over ETCD_* variables, the last occurrence of a flag over earlier ones, as in etcd
@@ -51,6 +63,7 @@ struct Manifest {
 
   std::string directory;       // where it is started: relative paths begin there
   std::string config_file;     // --config-file: etcd then ignores all other flags
+  std::string settings_file;   // on the node: the --config-file that these values were read from
   bool shell_command = false;  // started in a way that hides its flags
   std::vector<Mount> mounts;
   // Settings that name other nodes, for NodeKind::members: "ALL_ETCD_ENDPOINTS".
@@ -59,11 +72,14 @@ struct Manifest {
 
   std::map<std::string, Origin> where;  // by flag, such as "data-dir"
   std::vector<std::string> notes;  // one line each: what is there and could not be taken as it is
+  std::vector<LineFault> faults;   // that etcd or kubelet rejects, although the file could be read
 
   bool operator==(const Manifest&) const = default;
 };
 
 inline constexpr std::uint64_t kMaxManifestBytes = std::uint64_t{1} << 20;
+// The reason for a file without any setting, which some programs accept.
+inline constexpr std::string_view kFileIsEmpty = "it is empty";
 
 // Errors: "not-found" when there is none; "manifest-damaged" (kDataDamaged) for anything that is
 // not a pod with an etcd container, is larger than kMaxManifestBytes, also once its aliases stand
@@ -75,6 +91,10 @@ Result<Manifest> ReadManifest(const FileView& volume, std::string_view path, Man
 Result<Manifest> ParseManifest(std::string_view text, std::string_view path,
                                ManifestForm form = ManifestForm::kPod,
                                const Variables& variables = {});
+// The same, for a caller that needs the line and the reason as values.
+std::expected<Manifest, LineFault> ParseSettings(std::string_view text, std::string_view path,
+                                                 ManifestForm form,
+                                                 const Variables& variables = {});
 
 // What a command starts: the program first, then its arguments, and its environment. `place` is
 // what has them, for Manifest::where.
@@ -94,6 +114,8 @@ std::vector<std::string> ContainerOptions(const std::vector<std::string>& comman
 // Lines NAME=VALUE, as systemd's EnvironmentFile= and shells read them.
 Variables ReadVariableLines(std::string_view text);
 
+// Returns the longest mount that covers a path inside the container, or null.
+const Mount* FindMount(const Manifest& manifest, std::string_view container_path);
 // A path inside the container as a path on the node, by the longest mount that covers it; nothing
 // when no hostPath volume does (then it is lost with the container).
 std::optional<std::string> HostPath(const Manifest& manifest, std::string_view container_path);

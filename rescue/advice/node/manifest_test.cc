@@ -127,6 +127,7 @@ TEST_CASE("A manifest reads the same whatever saved it, and a tab is named with 
     Manifest mended = Parsed(tabbed);
     REQUIRE(mended.notes.size() == 1);
     CHECK(mended.notes.front().starts_with(fmt::format("line {} has a tab", line)));
+    CHECK(std::exchange(mended.faults, {}).at(0).line == line);
     mended.notes.clear();
     CHECK(mended == manifest);
   }

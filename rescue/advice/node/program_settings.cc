@@ -2,6 +2,8 @@
 
 #include <cctype>
 
+#include "rescue/advice/node/settings_files.h"
+
 namespace rescue::node {
 
 Result<Manifest> ReadNodeFile(const NodeFiles& files, const std::string& node_path,
@@ -58,13 +60,12 @@ bool ProgramSettings::IsSet(std::string_view flag) const {
   return value.empty() ? !PlaceOf(flag).empty() : value != "false";
 }
 
-std::vector<std::string> ProgramSettings::Faults() const {
-  std::vector<std::string> faults;
+void ProgramSettings::ReportFaults(Said& said) const {
+  if (home_.usual.empty()) return;
+  AddFaults(unit_.faults, said);
   for (const std::string& path : Files()) {
-    const auto read = ReadNodeFile(files_, path, ManifestForm::kYaml);
-    if (!read && !IsNotFound(read.error())) faults.push_back(read.error().message);
+    (void)ReadSettingsFile(files_, path, ManifestForm::kYaml, said, {.may_be_empty = true});
   }
-  return faults;
 }
 
 std::string ProgramSettings::Config() const {

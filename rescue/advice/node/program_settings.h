@@ -2,6 +2,7 @@
 // settings, or a variable, in this order. Private to this library.
 #pragma once
 
+#include "rescue/advice/node/etcd_start.h"
 #include "rescue/advice/node/manifest.h"
 #include "rescue/advice/node/unit.h"
 
@@ -27,8 +28,9 @@ class ProgramSettings {
   std::string PlaceOf(std::string_view flag) const;
   // Whether a switch is on, or an option has a value.
   bool IsSet(std::string_view flag) const;
-  // Returns why files of settings cannot be read. They might name another data directory.
-  std::vector<std::string> Faults() const;
+  // Adds the faults of the unit and of the files of settings, which might name another data
+  // directory.
+  void ReportFaults(Said& said) const;
   // Returns the main file of settings, or an empty string if it is the usual one.
   std::string Config() const;
 

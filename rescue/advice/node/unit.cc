@@ -2,9 +2,9 @@
 
 #include <fnmatch.h>
 
-#include <sstream>
-
 #include "rescue/advice/node/manifest.h"
+#include "rescue/advice/node/settings_files.h"
+#include "rescue/advice/node/unit_syntax.h"
 #include "rescue/common/base/text_encoding.h"
 
 namespace rescue::node {
@@ -59,23 +59,31 @@ class Reader {
   Reader(const NodeFiles& files, std::string_view service) : files_(files), service_(service) {}
 
   void Take(std::string_view text) {
-    std::istringstream lines{std::string(text)};
-    std::string whole;
-    for (std::string line; std::getline(lines, line);) {
-      const std::string_view shown = Trimmed(line);
-      if (shown.starts_with('#') || shown.starts_with(';')) continue;
-      whole += line;
-      if (whole.ends_with('\\')) {
-        whole.back() = ' ';
-        continue;
+    for (const UnitLine& line : SplitUnit(text)) TakeLine(line.text);
+  }
+
+  // Also looks for faults. `path` is on the node.
+  void TakeFile(const std::string& path, bool is_drop_in) {
+    const auto text = ReadSettingsText(files_, path, unit_.faults);
+    for (const UnitLine& line : SplitUnit(text.value_or(""))) {
+      std::string reason = FindFaultInUnit(line, is_drop_in);
+      const bool had_command = !start_.empty();
+      if (TakeLine(line.text) == "ExecStart") {
+        if (!had_command || start_.empty()) {
+          second_command_.reset();
+        } else if (!second_command_) {
+          second_command_ = {ShownPath(files_, path), line.number,
+                             "a second ExecStart= needs an empty ExecStart= line before it"};
+        }
       }
-      TakeLine(Trimmed(whole));
-      whole.clear();
+      if (reason.empty()) continue;
+      unit_.faults.push_back({ShownPath(files_, path), line.number, std::move(reason)});
     }
   }
 
   Unit Finish(std::string path) {
     unit_.path = std::move(path);
+    if (second_command_ && !is_oneshot_) unit_.faults.push_back(*second_command_);
     if (unit_.log_file.empty()) unit_.log_file = output_file_;
     // Files of variables win over Environment=, wherever they stand.
     for (const std::string& file : variable_files_) TakeFiles(file);
@@ -107,12 +115,24 @@ class Reader {
  private:
   // "-/etc/default/etcd", "/etc/etcd/*.env"
   void TakeFiles(std::string_view pattern) {
-    if (pattern.starts_with('-')) pattern.remove_prefix(1);
+    const bool is_optional = pattern.starts_with('-');
+    if (is_optional) pattern.remove_prefix(1);
+    if (!is_optional && IsKnownToBeMissing(files_, pattern)) {
+      unit_.faults.push_back(
+          {ShownPath(files_, pattern), 0,
+           fmt::format("it does not exist, but {} requires it", Printable(LastName(unit_.path)))});
+    }
     const std::string folder = ParentPath(pattern);
     for (const std::string& name : files_.Names(folder)) {
       const std::string file = fmt::format("{}/{}", folder, name);
       if (::fnmatch(std::string(pattern).c_str(), file.c_str(), FNM_PATHNAME) != 0) continue;
-      for (auto& [variable, value] : ReadVariableLines(files_.Text(file).value_or(""))) {
+      std::vector<ConfigurationFault> ignored;
+      const std::string text =
+          ReadSettingsText(files_, file, is_optional ? ignored : unit_.faults).value_or("");
+      if (const auto fault = FindFaultInVariables(text)) {
+        unit_.faults.push_back({ShownPath(files_, file), fault->line, fault->reason});
+      }
+      for (auto& [variable, value] : ReadVariableLines(text)) {
         unit_.environment[variable] = value;
         unit_.places[variable] = file;
       }
@@ -131,13 +151,16 @@ class Reader {
            volume.substr(volume.find(':'));
   }
 
-  void TakeLine(std::string_view line) {
+  // Returns the line's key.
+  std::string_view TakeLine(std::string_view line) {
     const std::size_t equals = line.find('=');
-    if (equals == std::string_view::npos) return;
+    if (equals == std::string_view::npos) return {};
     const std::string_view key = Trimmed(line.substr(0, equals));
     const std::string value = WithSpecifiers(Trimmed(line.substr(equals + 1)), service_, files_);
     if (key == "ExecStart" || key == "Exec") {
       start_ = value;
+    } else if (key == "Type") {
+      is_oneshot_ = value == "oneshot";
     } else if (key == "Image") {
       image_ = value;
     } else if (key == "Volume") {
@@ -168,6 +191,7 @@ class Reader {
         }
       }
     }
+    return key;
   }
 
   const NodeFiles& files_;
@@ -179,6 +203,8 @@ class Reader {
   std::string volumes_;
   std::string output_file_;
   std::vector<std::string> variable_files_;
+  std::optional<ConfigurationFault> second_command_;  // which only Type=oneshot may have
+  bool is_oneshot_ = false;
 };
 
 // OpenRC reads a file of variables, then the script, and starts what these have set.
@@ -193,7 +219,7 @@ std::optional<Unit> ReadScript(const NodeFiles& files, std::string_view path) {
                     {});
   Reader reader(files, name);
   reader.Take(
-      fmt::format("EnvironmentFile={}\nExecStart={}", variables, fmt::join(commands.back(), " ")));
+      fmt::format("EnvironmentFile=-{}\nExecStart={}", variables, fmt::join(commands.back(), " ")));
   Unit unit = reader.Finish(std::string(path));
   // Without this supervisor, OpenRC starts a service only once.
   unit.supervision.restarts = Fact::Observed(script->contains("supervise-daemon"));
@@ -235,8 +261,11 @@ std::optional<Unit> ReadUnit(const NodeFiles& files, std::string_view service) {
   if (has_only_drop_ins) path = drop_ins.begin()->second;
   if (!has_only_drop_ins && (!text || text->empty())) return std::nullopt;
   Reader reader(files, service);
-  if (text) reader.Take("Restart=no\n" + *text);
-  for (const auto& [name, drop_in] : drop_ins) reader.Take(files.Text(drop_in).value_or(""));
+  if (text) {
+    reader.Take("Restart=no");
+    reader.TakeFile(path, /*is_drop_in=*/false);
+  }
+  for (const auto& [name, drop_in] : drop_ins) reader.TakeFile(drop_in, /*is_drop_in=*/true);
   Unit unit = reader.Finish(std::move(path));
   // Another unit may pull in one that is not enabled.
   if (IsEnabled(files, service)) unit.supervision.starts_at_boot = Fact::Yes();

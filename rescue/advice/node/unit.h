@@ -3,6 +3,7 @@
 #pragma once
 
 #include "rescue/advice/node/flags.h"
+#include "rescue/advice/node/layout.h"
 #include "rescue/advice/node/node_files.h"
 
 namespace rescue::node {
@@ -17,6 +18,8 @@ struct Unit {
   std::string log_file;   // where StandardError=, or else StandardOutput=, writes to
   Supervision supervision;
   std::string container;  // the name of the container that its command runs, if it has one
+  // What makes systemd refuse the unit, or drop settings of etcd.
+  std::vector<ConfigurationFault> faults;
 };
 
 // Nothing when there is no such unit, or one that was switched off for good (masked). A path is that

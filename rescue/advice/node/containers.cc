@@ -1,0 +1,217 @@
+// Reads the etcds among the containers of Docker and Podman (ReadContainers in etcd_start.h).
+#include "rescue/advice/node/accounts.h"
+#include "rescue/advice/node/docker.h"
+#include "rescue/advice/node/etcd_start.h"
+#include "rescue/advice/node/settings_files.h"
+#include "rescue/common/base/json.h"
+
+namespace rescue::node {
+namespace {
+
+// Later files override earlier ones (containers-storage.conf(5)).
+std::string FindPodmanRoot(const NodeFiles& files) {
+  std::vector<std::string> paths = {"/usr/share/containers/storage.conf",
+                                    "/etc/containers/storage.conf"};
+  const std::string drop_ins = paths.back() + ".d";
+  for (const std::string& name : files.Names(drop_ins)) {
+    if (name.ends_with(".conf")) paths.push_back(JoinPath(drop_ins, name));
+  }
+  std::string root = "/var/lib/containers/storage";
+  for (const std::string& path : paths) {
+    const std::string moved = ReadVariableLines(files.Text(path).value_or(""))["graphroot"];
+    if (!moved.empty()) root = moved;
+  }
+  return root;
+}
+
+using Json = nlohmann::json;
+
+// The etcds among the containers of Docker and Podman. What cannot be read is passed over with a
+// warning.
+class Containers {
+ public:
+  Containers(const NodeFiles& files, std::string_view named) : files_(files), named_(named) {}
+
+  void TakeDocker(const DockerRoot& root, bool all) {
+    for (const std::string& id : files_.Names(root.path + "/containers")) {
+      const std::string path = fmt::format("{}/containers/{}/config.v2.json", root.path, id);
+      ReadJson(path, [&](const Json& docker) {
+        if (!all && !docker.value(Json::json_pointer("/State/Running"), false)) return;
+        Said* const said = Take({root.client, LastName(docker.at("Name").get<std::string>())}, path,
+                                AsPodman(docker, root.path, id));
+        if (said == nullptr) return;
+        said->supervision = ReadRestartPolicy(ParentPath(path));
+        said->user = UserOnDisk(root, said->user);
+        AddFaults(root.faults, *said);
+      });
+    }
+  }
+
+  // Podman keeps the restart policy in its database, which is not read.
+  void TakePodman() {
+    const std::string folder = FindPodmanRoot(files_) + "/overlay-containers";
+    for (const char* const list : {"containers.json", "volatile-containers.json"}) {
+      ReadJson(JoinPath(folder, list), [&](const Json& containers) {
+        for (const Json& container : containers) {
+          const Json names = container.value("names", Json());
+          const auto name = names.empty() ? std::string() : names.at(0).get<std::string>();
+          if (name.empty() || IsKubelets(name)) continue;
+          const std::string path = fmt::format("{}/{}/userdata/config.json", folder,
+                                               container.at("id").get<std::string>());
+          ReadJson(path, [&](const Json& podman) { Take({"podman", name}, path, podman); });
+        }
+      });
+    }
+  }
+
+  std::vector<Said> Finish() { return std::move(found_); }
+
+ private:
+  // These belong to a static pod.
+  static bool IsKubelets(std::string_view name) { return name.starts_with("k8s_"); }
+
+  template <typename Taker>
+  void ReadJson(const std::string& path, Taker take) {
+    if (!files_.Find(path)) return;
+    std::string fault;
+    try {
+      const auto document = ParseJson(files_.Text(path).value_or(""));
+      if (document) take(*document);
+      if (!document) fault = document.error().message;
+    } catch (const Json::exception& exception) {
+      fault = exception.what();
+    }
+    if (fault.empty()) return;
+    found_.emplace_back().warnings.push_back(
+        fmt::format("read {}: {}", Printable(path), Printable(fault)));
+  }
+
+  Mount MountOfDocker(const Json& point, const std::string& root) const {
+    const std::string volume = point.value("Name", "");
+    const std::string driver = point.value("Driver", "");
+    Mount mount;
+    if (volume.empty()) {
+      mount.host_path = point.at("Source").get<std::string>();
+    } else {
+      mount = LocateDockerVolume(files_, root, volume);
+    }
+    // A plugin mounts its volume at a place of its own, and only while it is in use.
+    if (!volume.empty() && !driver.empty() && driver != "local") {
+      const std::string source = point.value("Source", "");
+      if (!source.empty()) mount.host_path = source;
+      if (files_.Names(mount.host_path).empty()) {
+        mount.unmounted = fmt::format("the volume {} of {}", volume, driver);
+      }
+    }
+    mount.container_path = point.at("Destination").get<std::string>();
+    const std::string subpath = TextAt(point, "/Spec/VolumeOptions/Subpath");
+    if (!subpath.empty()) mount.host_path += "/" + subpath;
+    return mount;
+  }
+
+  // What Docker writes in the form that Podman has, the OCI's.
+  Json AsPodman(const Json& docker, const std::string& root, const std::string& id) const {
+    Json command = docker.at("Args");
+    command.insert(command.begin(), docker.at("Path"));
+    const Json& config = docker.at("Config");
+    Json mounts = Json::array();
+    for (const Json& mount : docker.at("MountPoints")) {
+      const Mount found = MountOfDocker(mount, root);
+      mounts.push_back({{"destination", found.container_path},
+                        {"source", found.host_path},
+                        {"unmounted", found.unmounted}});
+    }
+    const std::string layer =
+        files_.Text(fmt::format("{}/image/overlay2/layerdb/mounts/{}/mount-id", root, id))
+            .value_or("");
+    // From Docker 29 on containerd keeps it: it is there while the container runs.
+    const std::string own = layer.empty() ? fmt::format("{}/rootfs/overlayfs/{}", root, id)
+                                          : fmt::format("{}/overlay2/{}/merged", root, layer);
+    return {{"process",
+             {{"args", command},
+              {"env", config.at("Env")},
+              {"cwd", config.value("WorkingDir", "")},
+              {"user", config.value("User", "")}}},
+            {"root", {{"path", own}}},
+            {"mounts", mounts}};
+  }
+
+  Supervision ReadRestartPolicy(const std::string& directory) const {
+    const auto settings = ParseJson(files_.Text(directory + "/hostconfig.json").value_or(""));
+    const Json::json_pointer retries("/RestartPolicy/MaximumRetryCount");
+    if (!settings || !settings->is_object()) return {};
+    const std::string policy = TextAt(*settings, "/RestartPolicy/Name");
+    if (policy == "always") return {Fact::Yes(), Fact::Yes()};
+    // After a boot, it depends on how the container has ended.
+    if (policy == "unless-stopped") return {.restarts = Fact::Yes()};
+    if (policy != "on-failure") return {Fact::No(), Fact::No()};
+    const bool is_limited = settings->contains(retries) && settings->at(retries) != 0;
+    return {.restarts = is_limited ? Fact::Unknown() : Fact::Yes()};
+  }
+
+  // With a user namespace, the container's IDs are not those on the disk.
+  static std::optional<EtcdUser> UserOf(const Json& container) {
+    const Json user = container.at("process").value("user", Json());
+    if (user.is_string()) return ParseContainerUser(user.get<std::string>());
+    if (!user.is_object() || container.contains(Json::json_pointer("/linux/uidMappings"))) {
+      return std::nullopt;
+    }
+    return ParseContainerUser(fmt::format("{}:{}", user.value("uid", 0U), user.value("gid", 0U)));
+  }
+
+  // Returns the new entry, or null if the container is not a wanted etcd.
+  Said* Take(const Container& identity, const std::string& path, const Json& container) {
+    const auto& [program, name] = identity;
+    if (IsKubelets(name) || (!named_.empty() && name != named_)) return nullptr;
+    const Json& process = container.at("process");
+    auto command = process.at("args").get<std::vector<std::string>>();
+    Variables variables;
+    for (const Json& variable : process.at("env")) {
+      variables.merge(ReadVariableLines(variable.get<std::string>()));
+    }
+    // Its scripts start etcd, and know where.
+    if (variables["BITNAMI_APP_NAME"] == "etcd") {
+      command = {"etcd"};
+      variables.try_emplace("ETCD_DATA_DIR", "/bitnami/etcd/data");
+    }
+    if (!ArgumentsOfEtcd(WithoutShell(command, variables).command)) return nullptr;
+    Said said;
+    said.path = files_.Find(path).value_or("");
+    said.user = UserOf(container);
+    said.container = identity;
+    said.kind = &WithPath(WithPath(KindOf("container"), "docker", program), "CONTAINER", name);
+    Manifest& etcd = said.manifest.emplace(
+        ManifestOf(command, variables, fmt::format("container {}", Printable(name))));
+    etcd.directory = process.value("cwd", "");
+    // What no mount holds is in the container's own layer, which is put together while it runs.
+    const auto root = container.at("root").at("path").get<std::string>();
+    const std::string stopped = ParentPath(root) + "/diff";
+    const bool runs = !files_.Names(root).empty();
+    etcd.mounts.push_back({"/", runs || files_.Names(stopped).empty() ? root : stopped});
+    for (const Json& mount : container.at("mounts")) {
+      etcd.mounts.push_back({mount.at("destination").get<std::string>(), mount.value("source", ""),
+                             mount.value("unmounted", "")});
+    }
+    FollowConfigFile(files_, said);
+    if (etcd.data_dir.empty()) etcd.data_dir = UsualDirectory(etcd);
+    FollowMounts(said);
+    said.is_started_first = !runs && said.data_directory.starts_with(root);
+    return &found_.emplace_back(std::move(said));
+  }
+
+  const NodeFiles& files_;
+  std::string_view named_;
+  std::vector<Said> found_;
+};
+
+}  // namespace
+
+std::vector<Said> ReadContainers(const NodeFiles& files, bool all, std::string_view named) {
+  Containers containers(files, named);
+  for (const DockerRoot& root : FindDockerRoots(files)) containers.TakeDocker(root, all);
+  // Podman's files do not say which of them run.
+  if (all) containers.TakePodman();
+  return containers.Finish();
+}
+
+}  // namespace rescue::node

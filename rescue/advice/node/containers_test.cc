@@ -1,0 +1,110 @@
+// Where Docker and Podman have a container's files.
+#include <catch2/catch_test_macros.hpp>
+
+#include "rescue/advice/node/etcd_start.h"
+#include "rescue/advice/node/volume_testing.h"
+
+namespace rescue::node {
+namespace {
+
+// Adds a container below `root` that has its data in the volume v.
+void AddDockerEtcd(const testing::Volume& volume, const std::string& root,
+                   std::string_view more_of_mount = "", std::string_view user = "") {
+  volume.Add(root + "/containers/0a/config.v2.json",
+             fmt::format(R"({{"Name":"/store","Path":"etcd","Args":["--data-dir=/data"],
+                 "Config":{{"Env":[],"User":"{}"}},
+                 "MountPoints":{{"/data":{{"Destination":"/data","Name":"v"{}}}}}}})",
+                         user, more_of_mount));
+}
+
+Said ReadOnlyContainer(const testing::Volume& volume) {
+  const auto view = volume.View();
+  const std::vector<Said> found =
+      ReadContainers(NodeFiles(*view, KindOf("container"), ""), /*all=*/true);
+  REQUIRE(found.size() == 1);
+  return found.front();
+}
+
+TEST_CASE("DockersRootMayBeMoved") {
+  const auto unit = [](std::string_view flags) {
+    return std::pair("etc/systemd/system/docker.service",
+                     fmt::format("[Service]\nExecStart=/usr/bin/dockerd {}\n", flags));
+  };
+  for (const auto& [path, text] : {unit("--data-root=/big"),
+                                   unit("-g /big"),
+                                   unit("--config-file /etc/other.json"),
+                                   {"etc/docker/daemon.json", R"({"graph":"/big"})"},
+                                   {"etc/conf.d/docker", "DOCKER_OPTS=\"--data-root /big\"\n"}}) {
+    INFO(text);
+    const testing::Volume volume;
+    volume.Add(path, text);
+    volume.Add("etc/other.json", R"({"data-root":"/big"})");
+    AddDockerEtcd(volume, "big");
+    CHECK(ReadOnlyContainer(volume).data_directory == "/big/volumes/v/_data");
+  }
+}
+
+TEST_CASE("AUserNamespaceMovesDockersRootAndChangesTheOwner") {
+  const testing::Volume remapped;
+  AddDockerEtcd(remapped, "var/lib/docker/100000.200000", "", "1001");
+  const Said said = ReadOnlyContainer(remapped);
+  CHECK(said.data_directory == "/var/lib/docker/100000.200000/volumes/v/_data");
+  CHECK(said.user == EtcdUser{"101001", 101001, 200000});
+
+  const testing::Volume rootless;
+  rootless.Add("etc/passwd", "ann:x:1000:1000::/home/ann:/bin/sh\n");
+  rootless.Add("etc/subuid", "ann:100000:65536\n");
+  AddDockerEtcd(rootless, "home/ann/.local/share/docker", "", "1001");
+  const Said own = ReadOnlyContainer(rootless);
+  CHECK(own.data_directory == "/home/ann/.local/share/docker/volumes/v/_data");
+  CHECK(own.user == EtcdUser{"101000", 101000, 1000});
+  CHECK(own.container.runtime == "docker --host unix:///run/user/1000/docker.sock");
+}
+
+TEST_CASE("AContainerMayHaveOnlyAPartOfAVolume") {
+  const testing::Volume volume;
+  AddDockerEtcd(volume, "var/lib/docker", R"(,"Spec":{"VolumeOptions":{"Subpath":"m1"}})");
+  CHECK(ReadOnlyContainer(volume).data_directory == "/var/lib/docker/volumes/v/_data/m1");
+}
+
+TEST_CASE("TheDeviceOfAVolumeIsNotMountedWhileItsContainerIsStopped") {
+  const std::pair<std::string_view, std::string_view> cases[] = {
+      {R"({"MountType":"nfs","MountOpts":"addr=10.0.0.3,rw","MountDevice":":/e"})", "10.0.0.3:/e"},
+      {R"({"MountType":"cifs","MountOpts":"password=x","MountDevice":"//nas/e"})", "//nas/e"},
+      {R"({"MountType":"ext4","MountDevice":"/dev/sdz1"})", "/dev/sdz1"},
+      {R"({"MountDevice":"","Quota":{"Size":5}})", ""}};
+  for (const auto& [options, device] : cases) {
+    const testing::Volume volume;
+    AddDockerEtcd(volume, "var/lib/docker");
+    volume.Add("var/lib/docker/volumes/v/opts.json", options);
+    const Said said = ReadOnlyContainer(volume);
+    CHECK(said.data_directory == "/var/lib/docker/volumes/v/_data");
+    CHECK(said.covered_by == device);
+  }
+}
+
+TEST_CASE("TheVolumeInAUnitsCommandIsWhereDockerHasIt") {
+  const testing::Volume volume;
+  volume.Add("etc/docker/daemon.json", R"({"data-root":"/big"})");
+  volume.Add("big/volumes/v/opts.json", R"({"MountType":"xfs","MountDevice":"/dev/sdz1"})");
+  volume.Add("etc/systemd/system/etcd.service",
+             "[Service]\nExecStart=/bin/docker run --mount src=v,dst=/d,volume-subpath=m1 "
+             "etcd:v3.5.9 --data-dir=/d\n");
+  const auto view = volume.View();
+  const Said said = ReadEtcd(NodeFiles(*view, KindOf("service"), ""), KindOf("service"));
+  CHECK(said.data_directory == "/big/volumes/v/_data/m1");
+  CHECK(said.covered_by == "/dev/sdz1");
+}
+
+TEST_CASE("PodmansRootMayBeMovedByADropIn") {
+  const testing::Volume volume;
+  volume.Add("etc/containers/storage.conf.d/10.conf", "[storage]\ngraphroot = \"/big\"\n");
+  volume.Add("big/overlay-containers/volatile-containers.json", R"([{"id":"1b","names":["e"]}])");
+  volume.Add("big/overlay-containers/1b/userdata/config.json",
+             R"({"process":{"args":["etcd","--data-dir=/d"],"env":[]},"root":{"path":"/r"},
+                 "mounts":[{"destination":"/d","source":"/srv/etcd"}]})");
+  CHECK(ReadOnlyContainer(volume).data_directory == "/srv/etcd");
+}
+
+}  // namespace
+}  // namespace rescue::node
