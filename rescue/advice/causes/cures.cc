@@ -101,6 +101,38 @@ Cause WithApply(const Situation& s, Cause cause) {
   return cause;
 }
 
+// No member can join until the others are listed at URLs that lead to them.
+Steps CorrectLoopbackUrl(const Situation& s, Cause& cause) {
+  const raftlog::Member* const listed = FindByAddress(s.home->members, s.home->member);
+  if (!s.home->is_listed_at_loopback || listed == nullptr) return {};
+  const std::string name = NameOf(*listed);
+  cause.cure = Cure::kManual;
+  cause.details.push_back(fmt::format(
+      "the member list has {} at localhost, as after a restore, so no member can join", name));
+  Steps steps = DiagnoseOn(*listed);
+  steps.front().sentence = fmt::format("first correct the peer URL of {}, as diagnose shows", name);
+  return steps;
+}
+
+// rejoin needs a peer URL for a member that neither its data, its node nor its cluster describes.
+void AddOwnIdentity(const Situation& s, Cause& cause) {
+  const auto rejoin = std::ranges::find(cause.steps, Action::kRejoin, &Step::action);
+  if (rejoin == cause.steps.end()) return;
+  const raftlog::Member& self = s.self.member;
+  std::vector<CommandOption>& options = rejoin->command.options;
+  if (self.peer_urls.empty()) {
+    cause.cure = Cure::kManual;
+    rejoin->sentence = "nothing here tells which member this is, so add etcd's own values";
+    if (self.name.empty()) options.push_back({"--name=", "NAME"});
+    options.push_back({"--peer-url=", "URL"});
+  } else if (!s.has_data() && s.configuration.name.empty() && s.site.advertised_peer_urls.empty() &&
+             !s.IsListedBy(*s.home)) {
+    for (const std::string& url : self.peer_urls) {
+      options.push_back({"--peer-url=", Printable(url, 300)});
+    }
+  }
+}
+
 }  // namespace
 
 std::string TargetArguments(const Commands& commands) {
@@ -222,6 +254,7 @@ Steps ConfirmedStop(const Situation& s) {
 }
 
 Steps ApplySteps(const Situation& s) {
+  if (!s.has_data() && s.HasInvalidConfiguration()) return {};
   const Repair& repair = s.data.repair;
   const bool restores = !s.has_data() || repair.is_possible.is_no();
   // apply takes over only from an etcd that waits for lost members, or that keeps crashing.
@@ -341,14 +374,11 @@ Cause WithRejoin(const Situation& s, Cause cause) {
   const raftlog::Member* const listed = FindByAddress(s.home->members, s.home->member);
   cause.cure = Cure::kRejoin;
   const bool finds_cluster = is_unambiguous || !s.commands.access.empty();
+  cause.steps = CorrectLoopbackUrl(s, cause);
+  if (!cause.steps.empty()) return cause;
   cause.steps = GetPastHiddenAlarm(FactsForRejoin(s));
   Append(cause.steps, RejoinSteps(s.commands.rejoin, finds_cluster ? nullptr : listed));
-  if (!s.self.member.peer_urls.empty() || !cause.Does(Action::kRejoin)) return cause;
-  cause.cure = Cure::kManual;
-  cause.steps.back().sentence = "nothing here tells which member this is, so add etcd's own values";
-  cause.steps.back().command.options.push_back(s.self.member.name.empty()
-                                                   ? CommandOption{"--name=", "NAME"}
-                                                   : CommandOption{"--peer-url=", "URL"});
+  AddOwnIdentity(s, cause);
   return cause;
 }
 

@@ -58,6 +58,7 @@ Detected HiddenLearner(const Situation& s);
 Detected MemberDown(const Situation& s);
 
 // start_causes.cc: etcd exits, or is not started, although its data is intact.
+Detected ConfigurationInvalid(const Situation& s);
 Detected UnknownFlag(const Situation& s);
 Detected AddressInUse(const Situation& s);
 Detected UnknownFailure(const Situation& s);

@@ -40,7 +40,7 @@ constexpr std::string_view kObstacles[] = {
     "data-unreadable",      "files-deleted",   "no-volume",     "other-directory",
     "data-locked",          "disk-full",       "wrong-version", "certificate-missing",
     "cloned-member",        "unknown-flag",    "v2-data",       "certificate-expired",
-    "certificate-mismatch", "force-flag-left", "better-copy"};
+    "certificate-mismatch", "force-flag-left", "better-copy",   "configuration-invalid"};
 
 bool IsObstacle(const Situation& s, const Cause& cause) {
   const bool is_in_node = compat::Contains(kObstacles, cause.code) ||

@@ -361,6 +361,65 @@ TEST_CASE("AMessageIsACauseOnlyIfEtcdExitedOverIt") {
   CHECK(Diagnose(seen).first().code == "unknown");
 }
 
+TEST_CASE("AnInvalidConfigurationNeverLeadsToARestore") {
+  Observations from_file = Stopped({});
+  from_file.data = {};
+  from_file.data.state = DataState::kEmpty;
+  Observations from_log = from_file;
+  REQUIRE(Diagnose(from_file).first().code == "no-data");
+  from_file.configuration.faults = {{"/etc/etcd.yml", 4, "a closing quote is missing"}};
+  from_log.configuration.settings_file = "/etc/etcd.yml";
+  from_log.log.last_fatal = "failed to verify flags: --election-timeout is too long";
+  for (const Observations& seen : {from_file, from_log}) {
+    const Diagnosis diagnosis = Diagnose(seen);
+    REQUIRE(diagnosis.causes.size() == 1);
+    CHECK(diagnosis.first().code == "configuration-invalid");
+    CHECK(TextOf(diagnosis.first().steps).contains("/etc/etcd.yml"));
+    CHECK(diagnosis.report.value().apply.empty());
+    CHECK(diagnosis.report.value().is_unreadable);
+  }
+  CHECK(Diagnose(from_file).first().evidence ==
+        "line 4 of /etc/etcd.yml: a closing quote is missing");
+
+  Observations running = Running(Reach::kHasLeader, {});
+  running.configuration.faults = from_file.configuration.faults;
+  CHECK(Diagnose(running).first().code == "configuration-invalid");
+  CHECK(Diagnose(running).first().severity == Severity::kDegraded);
+}
+
+TEST_CASE("AVariableThatConflictsWithAFlagIsNamed") {
+  for (
+      const char* const line :
+      {R"({"msg":"conflicting environment variable is shadowed","environment-variable":"ETCD_DATA_DIR"})",
+       R"(C | pkg/flags: conflicting environment variable "ETCD_DATA_DIR" is shadowed)"}) {
+    Observations seen = Stopped({});
+    seen.log.lines = {line};
+    seen.log.last_fatal = "conflicting environment variable is shadowed";
+    seen.configuration.file = "/etc/etcd.service";
+    seen.configuration.variable_files = {{"ETCD_DATA_DIR", "/etc/etcd.env"}};
+    CHECK(TextOf(Diagnose(seen).first().steps)
+              .contains("ETCD_DATA_DIR in /etc/etcd.env: remove --data-dir in /etc/etcd.service"));
+  }
+}
+
+TEST_CASE("ANewMemberRejoinsWithItsPeerUrlOnceTheClusterCanBeReached") {
+  Observations seen = Stopped({Reach::kHasLeader});
+  seen.data = {};
+  seen.data.state = DataState::kEmpty;
+  seen.self.member.id = 0;
+  seen.others.front().members = {Numbered(2)};
+  seen.commands.rejoin = {{.command = RescueCommand("rejoin", "/data"), .action = Action::kRejoin}};
+  CHECK(TextOf(Diagnose(seen).first().steps).contains("--peer-url=http://10.0.0.1:2380"));
+
+  Observations unnamed = seen;
+  unnamed.self.member = {};
+  CHECK(TextOf(Diagnose(unnamed).first().steps).contains("--name=NAME --peer-url=URL"));
+
+  seen.others.front().is_listed_at_loopback = true;
+  CHECK_FALSE(Diagnose(seen).first().Does(Action::kRejoin));
+  CHECK(TextOf(Diagnose(seen).first().steps).contains("correct the peer URL of m2"));
+}
+
 TEST_CASE("CodesAndMessagesAreUnique") {
   std::set<std::string_view> seen;
   for (const Row& row : AllRows()) {

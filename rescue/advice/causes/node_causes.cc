@@ -139,6 +139,15 @@ Detected NoVolume(const Situation& s) {
         .steps = Say("make --data-dir match the volume's mountPath " + InConfiguration(s))};
   }
   if (s.access.unmounted.empty() || s.responds()) return {};
+  if (s.configuration.is_on_docker_volume && !s.is_copy) {
+    return Cause{
+        .summary = fmt::format("The volume with etcd's data on {} is not mounted.", s.name),
+        .evidence =
+            fmt::format("Docker mounts {} only while a container uses it", s.access.unmounted),
+        .note =
+            Say("if etcd exits again, mount that volume elsewhere, and run diagnose on its data"),
+        .steps = s.commands.start};
+  }
   return Cause{
       .summary = fmt::format("The volume with etcd's data on {} is not mounted.", s.name),
       .evidence =

@@ -45,6 +45,9 @@ struct MemberState {
   std::optional<KeyHash> hash = {};
   // Its Raft position and perhaps its keys; asked for only if a copy here may have another history.
   std::optional<etcd::Copy> data = {};
+  // It runs on another machine, but its member list has it only at a loopback URL. `member` and
+  // `members` have the URL at which it was reached instead.
+  bool is_listed_at_loopback = false;
 };
 
 // Whether two members have the same keys. Unknown unless their hashes can be compared.
@@ -181,6 +184,13 @@ struct Process {
   std::optional<std::chrono::minutes> overdue = {};
 };
 
+// An error in a file from which etcd takes its settings.
+struct FileFault {
+  std::string file;
+  std::uint64_t line = 0;  // 0 if it concerns the whole file
+  std::string reason;
+};
+
 struct Configuration {
   std::string name;           // etcd's --name; empty if unknown
   std::string file;           // in which the operator sets etcd's flags; empty if unknown
@@ -196,6 +206,10 @@ struct Configuration {
   bool lists_only_itself = false;  // in --initial-cluster, as the first member of kubeadm does
   Steps remove_force_flag;         // set if etcd's next start has --force-new-cluster
   std::string foreign_address;     // one to listen on that this machine does not have
+  std::vector<FileFault> faults;
+  std::string settings_file;                          // etcd's --config-file, if it has one
+  std::map<std::string, std::string> variable_files;  // the file that sets each ETCD_ variable
+  bool is_on_docker_volume = false;                   // Access::unmounted is such a volume's device
 };
 
 struct CertificateProblem {

@@ -43,6 +43,10 @@ Situation::Situation(const Observations& observations)
     : Observations(observations),
       name(HasOwnName(self.member) ? NameOf(self.member) : "this node"),
       serves(self.reach == Reach::kHasLeader || process.commits) {
+  // With a corrected configuration, etcd may find its data in another directory.
+  if (data.state == DataState::kEmpty && !responds() && HasInvalidConfiguration()) {
+    data.state = DataState::kUnknown;
+  }
   std::erase_if(others, [&](const MemberState& other) { return !IsRelevant(other); });
   const auto correct_role = [&](raftlog::Member& member) {
     if (compat::Contains(data.hidden_learners, member.id)) member.is_learner = true;
@@ -172,6 +176,11 @@ bool Situation::Logs(std::string_view code) const {
 bool Situation::DiedOf(std::string_view code) const {
   const std::array last = {log.last_fatal, log.last_before_exit};
   return !FindInLog(RowOf(code), last).empty();
+}
+
+bool Situation::HasInvalidConfiguration() const {
+  return !configuration.faults.empty() ||
+         (!responds() && DiedOf("configuration-invalid") && !DiedOf("unknown-flag"));
 }
 
 std::string Situation::Failing(std::string_view running) const {

@@ -64,6 +64,8 @@ struct Situation : Observations {
 
   // The same, if that message is what etcd has ended with.
   bool DiedOf(std::string_view code) const;
+  // Whether the node's files, or etcd's log, show an error in etcd's settings.
+  bool HasInvalidConfiguration() const;
 
   // "etcd on cp-1", followed by "cannot start" if it does not respond, and otherwise by `running`.
   std::string Failing(std::string_view running) const;

@@ -1,6 +1,9 @@
 // Causes for which etcd exits, or is not started, although its data is intact.
+#include <ranges>
+
 #include "rescue/advice/causes/detectors.h"
 #include "rescue/common/base/step_list.h"
+#include "rescue/common/base/text_encoding.h"
 
 namespace rescue::causes {
 namespace {
@@ -51,10 +54,77 @@ Cause ScriptFailed(const Situation& s) {
   return cause;
 }
 
+std::string PlaceOfFault(const FileFault& fault) {
+  const std::string file = Printable(fault.file, 200);
+  return fault.line == 0 ? file : fmt::format("line {} of {}", fault.line, file);
+}
+
+// For an error that only etcd's log shows.
+Cause RejectedSettings(const Situation& s) {
+  const std::string& file = s.configuration.settings_file;
+  return {
+      .summary = s.Failing("") + ": it rejects its configuration.",
+      .evidence = s.log.last_fatal.empty() ? s.log.last_before_exit : s.log.last_fatal,
+      .note = IfAlreadyCorrected(s),
+      .steps = Say(fmt::format("correct that setting {}; then start etcd",
+                               file.empty() ? InConfiguration(s) : "in " + Printable(file, 200)))};
+}
+
+// Returns the variable that etcd has found beside the flag for the same setting, or an empty string.
+std::string FindConflictingVariable(const Situation& s) {
+  for (const std::string& line : s.log.lines | std::views::reverse) {
+    const std::size_t at = line.find("ETCD_", line.find("conflicting environment variable"));
+    if (at == std::string::npos) continue;
+    const std::string rest = line.substr(at, 100);
+    return rest.substr(0, rest.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"));
+  }
+  return {};
+}
+
+Cause ConflictingVariable(const Situation& s, const std::string& variable) {
+  std::string flag = "-" + LowerCase(variable.substr(variable.find('_')));
+  std::ranges::replace(flag, '_', '-');
+  const auto& files = s.configuration.variable_files;
+  const std::string place =
+      files.contains(variable) ? " in " + Printable(files.at(variable), 200) : "";
+  return {.summary = fmt::format("{}: it gets both the flag {} and the variable {}.", s.Failing(""),
+                                 flag, variable),
+          .details = {"etcd 3.4 and later reject that, even if the two values are equal"},
+          .note = IfAlreadyCorrected(s),
+          .steps = Say(fmt::format("keep only {}{}: remove {} {}; then start etcd", variable, place,
+                                   flag, InConfiguration(s)))};
+}
+
 }  // namespace
+
+Detected ConfigurationInvalid(const Situation& s) {
+  if (!s.HasInvalidConfiguration()) return {};
+  const std::vector<FileFault>& faults = s.configuration.faults;
+  if (faults.empty()) return RejectedSettings(s);
+  const auto describe = [](const FileFault& fault) {
+    return fmt::format("{}: {}", PlaceOfFault(fault), Printable(fault.reason, 200));
+  };
+  const FileFault& first = faults.front();
+  Cause cause{.severity = s.responds() ? Severity::kDegraded : Severity::kOutage,
+              .summary = s.responds()
+                             ? fmt::format("etcd on {} is running, but the configuration for its "
+                                           "next start has an error.",
+                                           s.name)
+                             : s.Failing("") + ": its configuration has an error.",
+              .evidence = describe(first)};
+  if (faults.size() > 1) cause.details = {describe(faults[1])};
+  if (!s.has_data()) cause.note = Say("restore nothing yet: the data may be intact");
+  const bool needs_reload = first.file.contains("/systemd/") && !s.is_copy;
+  cause.steps = Say(fmt::format("correct {}{}; then run this command again", PlaceOfFault(first),
+                                needs_reload ? ", and run systemctl daemon-reload" : ""));
+  return cause;
+}
 
 Detected UnknownFlag(const Situation& s) {
   if (s.responds() || !s.DiedOf("unknown-flag")) return {};
+  if (const std::string variable = FindConflictingVariable(s); !variable.empty()) {
+    return ConflictingVariable(s, variable);
+  }
   const std::string flag = LoggedWord(s, "not defined: -", "abcdefghijklmnopqrstuvwxyz0123456789-");
   if (flag.empty()) {
     return Cause{

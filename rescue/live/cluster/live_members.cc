@@ -1,6 +1,7 @@
 #include "rescue/live/cluster/live_members.h"
 
 #include "rescue/live/cluster/endpoints.h"
+#include "rescue/live/cluster/listed_urls.h"
 #include "rescue/live/cluster/peer_probe.h"
 #include "rescue/live/network/message.h"
 #include "rescue/live/network/sockets.h"
@@ -79,13 +80,36 @@ std::vector<Peer> AskNamedNodes(const datadir::Target& target, const SurveyOptio
 // Without data, this member is the one that the others list under its name, or at this machine.
 void TakeOwnEntry(const std::vector<Peer>& peers, Member& self) {
   for (const Peer& peer : peers) {
+    // Every machine has the loopback addresses, so they count only in a cluster on one machine.
+    const bool is_one_machine =
+        std::ranges::all_of(peer.members, node::AreAllLoopback, &Member::peer_urls);
+    const auto is_here = [&](const std::string& url) {
+      return (is_one_machine || !node::AreAllLoopback({url})) && IsLocalUrl(url);
+    };
     for (const Member& listed : peer.members) {
       if (!self.peer_urls.empty()) return;
-      const bool is_own = self.name.empty() ? std::ranges::any_of(listed.peer_urls, IsLocalUrl)
+      const bool is_own = self.name.empty() ? std::ranges::any_of(listed.peer_urls, is_here)
                                             : listed.name == self.name;
       if (is_own) self = {0, listed.name, listed.peer_urls, listed.client_urls};
     }
   }
+}
+
+// Afterwards, the same text means the same etcd in the answers, in `members` and in `self`. Members
+// with an ID already have their cluster's spelling.
+void AlignUrls(std::vector<Peer>& peers, std::vector<Member>& members, Member& self,
+               const node::Resolver& resolve) {
+  for (Peer& peer : peers) {
+    // In a cluster on one machine, loopback URLs mean the same for all members.
+    if (!node::AreAllLoopback(self.peer_urls)) RelocateLoopbackUrls(peer, IsLocalUrl);
+  }
+  const auto align = [&](Member& member) {
+    if (member.id != 0) return;
+    for (const Peer& peer : peers) observe::SpellAsListed(member, peer.members, resolve);
+  };
+  align(self);
+  std::ranges::for_each(members, align);
+  for (Peer& peer : peers) align(peer.member);
 }
 
 // A member that the configuration lists under its name at another address.
@@ -118,6 +142,13 @@ void AddFormerAddresses(const std::vector<Member>& moved, std::vector<Peer>& pee
 // Probes the local etcd together with the members, so that the time limit applies once.
 void ProbeInto(const datadir::Target& target, std::vector<Member> members, bool includes_local,
                MemberSurvey& survey) {
+  std::erase_if(members, [&](const Member& member) {
+    if (!LeadsBackToSelf(member, survey.self)) return false;
+    if (!compat::Contains(survey.skipped, member, &Peer::member)) {
+      survey.skipped.push_back({.member = member, .problem = "it is listed at localhost"});
+    }
+    return true;
+  });
   const Member local = includes_local ? AtLocalUrls(target, survey.self) : Member();
   const bool has_local =
       includes_local && !local.peer_urls.empty() && WhyNotProbed(target, local.peer_urls).empty();
@@ -134,11 +165,19 @@ void ProbeInto(const datadir::Target& target, std::vector<Member> members, bool 
 
 MemberSurvey SurveyMembers(const datadir::Target& target, const etcd::Findings* findings,
                            const SurveyOptions& options) {
-  const observe::ListedMembers listed = observe::ListMembers(target, findings, options.name);
+  const bool may_ask = options.why_not.empty();
+  const node::Resolver resolve = may_ask && !target.is_copy() ? MakeResolver() : node::Resolver();
+  const observe::ListedMembers listed =
+      observe::ListMembers(target, findings, options.name, resolve);
   const etcd::Identity& stored = listed.stored;
   const etcd::Identity& configured = listed.configured;
   MemberSurvey survey;
   survey.self = listed.self;
+  const bool has_logged_name =
+      survey.self.name.empty() || survey.self.name == options.logged_self.name;
+  if (findings == nullptr && survey.self.peer_urls.empty() && has_logged_name) {
+    survey.self = options.logged_self;
+  }
   survey.cluster_id = stored.cluster_id;
   survey.is_removed = stored.self_removed;
 
@@ -186,12 +225,12 @@ MemberSurvey SurveyMembers(const datadir::Target& target, const etcd::Findings* 
                          [known = members](const Member& it) { return !FindAt(known, it); });
   }
 
-  const bool may_ask = options.why_not.empty();
   const std::vector<Peer> endpoints = may_ask ? AskEndpoints(target) : std::vector<Peer>();
   std::vector<Peer> informants = endpoints;
   if (may_ask && stored.others.empty() && target.node && !target.is_copy()) {
     std::ranges::move(AskNamedNodes(target, options), std::back_inserter(informants));
   }
+  AlignUrls(informants, members, survey.self, resolve);
   TakeOwnEntry(informants, survey.self);
   const std::vector<Member> own = {survey.self, configured.self};
   AddListedMembers(informants, own, survey.cluster_id, members);
@@ -203,18 +242,21 @@ MemberSurvey SurveyMembers(const datadir::Target& target, const etcd::Findings* 
     const std::vector<Member> callers = FindCallers(survey.self, options.logged_urls);
     if (!callers.empty() && why_not(survey.self.peer_urls).empty()) {
       std::vector<Peer> peers = ProbePeers(target, survey.self, callers);
+      AlignUrls(peers, members, survey.self, resolve);
       std::erase_if(peers, [&](const Peer& peer) { return !FindAt(peer.members, survey.self); });
       AddListedMembers(peers, own, survey.cluster_id, members);
     }
   }
   const bool includes_local = options.includes_local && may_ask;
-  ProbeInto(target, members, includes_local, survey);
-  // Whether etcd 3.4 has a leader shows only if most of its members are asked together.
-  std::vector<Member> accounted_for = own;
-  std::ranges::copy(moved, std::back_inserter(accounted_for));
-  if (AddListedMembers(survey.others, accounted_for, survey.cluster_id, members)) {
+  const auto probe = [&] {
     ProbeInto(target, members, includes_local, survey);
-  }
+    AlignUrls(survey.others, members, survey.self, resolve);
+  };
+  probe();
+  // Whether etcd 3.4 has a leader shows only if most of its members are asked together.
+  std::vector<Member> accounted_for = {survey.self, configured.self};
+  std::ranges::copy(moved, std::back_inserter(accounted_for));
+  if (AddListedMembers(survey.others, accounted_for, survey.cluster_id, members)) probe();
   AddFormerAddresses(moved, survey.others);
   const auto is_here = [&](const Member& member) {
     return HasOwnAddress(target, member.peer_urls);

@@ -29,6 +29,8 @@ struct SurveyOptions {
   std::vector<std::string> logged_urls = {};
   // Those of the --initial-cluster in its log. A pod's flags are in no file on its node.
   std::vector<std::string> logged_cluster = {};
+  // The name and the peer URLs in its log, for the same reason.
+  raftlog::Member logged_self = {};
   // Members that a rescue has removed, and that may have returned since.
   std::vector<raftlog::Member> former_members = {};
 };

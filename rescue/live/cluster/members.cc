@@ -38,6 +38,7 @@ causes::MemberState StateOf(const Peer& peer, bool is_outside, bool is_from_else
                             .is_on_this_machine = peer.is_on_this_machine};
   state.is_peer_port_blocked =
       !is_from_elsewhere && peer.contact <= Contact::kRefused && !peer.has_leader.is_unknown();
+  state.is_listed_at_loopback = peer.is_listed_at_loopback;
   if (peer.read == ReadCheck::kConfirmed) state.reads = Fact::Yes();
   if (state.reason.empty() && state.reach == Reach::kAlive) {
     state.reason = "did not confirm a leader in time";

@@ -40,6 +40,7 @@ struct Peer {
   // A timeout alone never makes this "no". It may be known although `contact` is kUnknown or
   // kRefused: the member has then answered on its client port.
   Fact has_leader = {};
+  bool is_listed_at_loopback = false;  // as in causes::MemberState
 };
 
 }  // namespace rescue::live

@@ -9,6 +9,7 @@
 #include <ranges>
 
 #include "rescue/advice/node/flags.h"
+#include "rescue/common/base/text_encoding.h"
 #include "rescue/live/local/container_state.h"
 #include "rescue/live/local/log_record.h"
 #include "rescue/live/local/run_program.h"
@@ -149,9 +150,9 @@ LogText ReadJournal(std::string_view unit) {
 
 // For the log drivers that write no plain file. Only the container's own lines have a timestamp.
 LogText ReadContainerLog(const node::Container& container) {
-  const std::string output = host::OutputOf(
-      {container.runtime, "logs", "--timestamps", "--tail=2000", "--", container.name},
-      kMaxLogBytes, host::Streams::kOutputAndErrors);
+  std::vector<std::string> command = WordsOf(container.runtime);
+  command.insert(command.end(), {"logs", "--timestamps", "--tail=2000", "--", container.name});
+  const std::string output = host::OutputOf(command, kMaxLogBytes, host::Streams::kOutputAndErrors);
   LogText log;
   std::string text;
   for (const auto part : std::views::split(output, '\n')) {
@@ -227,6 +228,9 @@ TimeNs ConfiguredAt(const datadir::Target& target, const observe::NodeView& node
     }
   }
   const node::Manifest* const etcd = target.manifest();
+  if (const auto path = etcd != nullptr ? node.files()->Find(etcd->settings_file) : std::nullopt) {
+    newest = std::max(newest, ModifiedAt(node.view(), *path));
+  }
   if (etcd == nullptr || target.is_copy() || !etcd->program.starts_with('/')) return newest;
   // Installing a program, or a link to it, may keep an old modification time.
   for (const int flags : {0, AT_SYMLINK_NOFOLLOW}) {

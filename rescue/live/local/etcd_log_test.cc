@@ -40,6 +40,24 @@ TEST_CASE("TheInitialClusterIsFoundInTheLogOfEtcd34") {
         std::vector<std::string>{"http://a:2380", "http://b:2380"});
 }
 
+TEST_CASE("EtcdsOwnNameAndPeerUrlAreFoundInItsLog") {
+  const auto self_in = [](const std::string& text) {
+    return FindLoggedSelf(ParseEtcdLog({text}, {}));
+  };
+  const auto start = [](std::string_view name, std::string_view url) {
+    return fmt::format(
+        R"({{"msg":"starting an etcd server","name":"{}","initial-advertise-peer-urls":["{}"]}})",
+        name, url);
+  };
+  const raftlog::Member expected = {0, "etcd-1", {"http://etcd-1.h:2380"}, {}};
+  CHECK(self_in(start("etcd-1", "http://etcd-1.h:2380")) == expected);
+  const std::string used = "2026-01-02 I | pkg/flags: recognized and used environment variable ";
+  CHECK(self_in(used + "ETCD_NAME=etcd-1\n" + used +
+                "ETCD_INITIAL_ADVERTISE_PEER_URLS=http://etcd-1.h:2380\n") == expected);
+  CHECK(self_in(start("default", "http://localhost:2380")) == raftlog::Member());
+  CHECK(self_in(start("$(reboot)", "http://etcd-1.h:2380")) == raftlog::Member());
+}
+
 TEST_CASE("OnlyTheNewestStartCountsUnlessItHasJustBegun") {
   const std::string text = kStart + kFatal + "\n" + kStart;
   CHECK(ParseEtcdLog({text}, {.is_starting = false}).log.last_fatal.empty());

@@ -4,6 +4,7 @@
 
 #include "rescue/common/base/holders.h"
 #include "rescue/common/base/text_encoding.h"
+#include "rescue/live/cluster/listed_urls.h"
 #include "rescue/live/cluster/members.h"
 #include "rescue/live/cluster/peer_probe.h"
 #include "rescue/live/cluster/running_copies.h"
@@ -101,6 +102,7 @@ void NodeSource::ProbeOnce(Observation& observation) {
                              .includes_local = is_running && !options.is_for_apply && !is_outside,
                              .logged_urls = FindLoggedCallers(log_),
                              .logged_cluster = FindLoggedCluster(log_),
+                             .logged_self = FindLoggedSelf(log_),
                              .former_members = seen.data.removed_by_rescue});
     is_surveyed_ = true;
   }
@@ -117,6 +119,10 @@ void NodeSource::ProbeOnce(Observation& observation) {
   if (is_running && !options.is_for_apply && has_data && seen.self.reach != Reach::kHasLeader) {
     seen.process.commits = observe::HasCommittedSince(observation.target, *observation.findings);
   }
+}
+
+node::Resolver NodeSource::ResolverOf(const datadir::Target& target) {
+  return target.is_copy() ? node::Resolver() : MakeResolver();
 }
 
 void NodeSource::CompleteConfiguration(Observation& observation) {

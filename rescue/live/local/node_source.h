@@ -15,6 +15,7 @@ class NodeSource final : public observe::LiveSource {
   void ReadLog(observe::Observation& observation) override;
   void RunInNetwork(observe::Observation& observation, const std::function<void()>& work) override;
   void ProbeMembers(observe::Observation& observation) override;
+  node::Resolver ResolverOf(const datadir::Target& target) override;
   void CompleteConfiguration(observe::Observation& observation) override;
   observe::LiveCertificateProblems CheckCertificates(
       const observe::Observation& observation) override;

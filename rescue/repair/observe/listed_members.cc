@@ -1,11 +1,15 @@
 #include "rescue/repair/observe/listed_members.h"
 
+#include <ranges>
+
 #include "rescue/etcd/inspect/startup_simulator.h"
 
 namespace rescue::observe {
 namespace {
 
 using raftlog::Member;
+
+constexpr std::size_t kMaxComparedUrls = 4;  // of each member
 
 // Returns the members in the data. Without a WAL, it may be unknown which of them this one is.
 etcd::Identity StoredMembers(const datadir::Target& target, const etcd::Findings& findings,
@@ -62,6 +66,17 @@ const Member* FindAt(const std::vector<Member>& members, const Member& member) {
   return found == members.end() ? nullptr : &*found;
 }
 
+void SpellAsListed(Member& member, const std::vector<Member>& list, const node::Resolver& resolve) {
+  // The usual case needs no name to be resolved.
+  if (FindAt(list, member) != nullptr) return;
+  std::vector<std::string> listed;
+  for (const Member& each : list | std::views::take(kMaxConfiguredMembers)) {
+    std::ranges::copy(each.peer_urls | std::views::take(kMaxComparedUrls),
+                      std::back_inserter(listed));
+  }
+  node::SpellAsListed(member.peer_urls, listed, resolve);
+}
+
 etcd::Identity ConfiguredMembers(const node::Manifest& etcd) {
   etcd::Identity cluster;
   cluster.self.name = etcd.name;
@@ -93,10 +108,14 @@ std::vector<Member> FindRevivedMembers(const etcd::Findings& findings) {
 }
 
 ListedMembers ListMembers(const datadir::Target& target, const etcd::Findings* findings,
-                          const std::string& name) {
+                          const std::string& name, const node::Resolver& resolve) {
   ListedMembers listed;
   if (findings != nullptr) listed.stored = StoredMembers(target, *findings, name);
   if (target.manifest() != nullptr) listed.configured = ConfiguredMembers(*target.manifest());
+  std::vector<Member> in_data = listed.stored.others;
+  in_data.insert(in_data.begin(), listed.stored.self);
+  SpellAsListed(listed.configured.self, in_data, resolve);
+  for (Member& member : listed.configured.others) SpellAsListed(member, in_data, resolve);
   ReplaceDefaultMember(listed.configured, listed.stored);
   listed.self = listed.stored.self;
   if (listed.self.name.empty()) listed.self.name = listed.configured.self.name;

@@ -1,6 +1,7 @@
 // The members of a cluster as its data and the node's configuration list them. No member is asked.
 #pragma once
 
+#include "rescue/advice/node/address.h"
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/repair/datadir/data_dir.h"
 
@@ -17,8 +18,13 @@ struct ListedMembers {
 };
 
 // `findings` is null if the data directory has no member/. `name` identifies data without a WAL.
+// The configured URLs are spelled as in the data.
 ListedMembers ListMembers(const datadir::Target& target, const etcd::Findings* findings,
-                          const std::string& name);
+                          const std::string& name, const node::Resolver& resolve = {});
+
+// Applies node::SpellAsListed to the member's peer URLs.
+void SpellAsListed(raftlog::Member& member, const std::vector<raftlog::Member>& list,
+                   const node::Resolver& resolve);
 
 // Returns the entry of `members` that shares a peer URL with `member`, or null.
 const raftlog::Member* FindAt(const std::vector<raftlog::Member>& members,

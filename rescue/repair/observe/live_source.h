@@ -4,6 +4,7 @@
 #pragma once
 
 #include "rescue/advice/causes/observations.h"
+#include "rescue/advice/node/address.h"
 #include "rescue/repair/datadir/data_dir.h"
 
 namespace rescue::observe {
@@ -44,6 +45,8 @@ class LiveSource {
   }
   // Sets Observations::self and Observations::others. The base class lists them as not probed.
   virtual void ProbeMembers(Observation& observation);
+  // Returns how the target's node resolves host names, or null if that is unknown.
+  virtual node::Resolver ResolverOf(const datadir::Target& /*target*/) { return {}; }
   virtual void CompleteConfiguration(Observation& /*observation*/) {}
   virtual LiveCertificateProblems CheckCertificates(const Observation& /*observation*/) {
     return {};

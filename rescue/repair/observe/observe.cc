@@ -7,6 +7,7 @@
 #include "rescue/repair/datadir/rescue_records.h"
 #include "rescue/repair/observe/certificate_checks.h"
 #include "rescue/repair/observe/commands.h"
+#include "rescue/repair/observe/configuration_checks.h"
 #include "rescue/repair/observe/member_data.h"
 #include "rescue/repair/observe/node_state.h"
 #include "rescue/repair/observe/other_copies.h"
@@ -69,6 +70,7 @@ class Observer {
     live_.ProbeMembers(observation_);
     const raftlog::Member& self = seen().self.member;
     seen().configuration = ReadConfiguration(target_, self, seen().process.is_running);
+    CheckConfiguration(observation_, options_.probe ? live_.ResolverOf(target_) : node::Resolver());
     live_.CompleteConfiguration(observation_);
     const node::CertificateFaults faults = FindCertificateFaults(target_);
     const std::vector<std::string>& moved_to = seen().configuration.new_peer_urls;

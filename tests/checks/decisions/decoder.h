@@ -114,11 +114,12 @@ class Decoder {
     return {};
   }
 
-  static Status Read(const Tree& tree, std::map<std::string, Fact>& facts) {
-    if (!tree.is_object()) return Expected("names, each with yes, no or unknown");
-    facts.clear();
-    for (const auto& [name, fact] : tree.items()) {
-      RETURN_IF_ERROR(Within(name, Read(fact, facts[name])));
+  template <typename Value>
+  Status Read(const Tree& tree, std::map<std::string, Value>& values) const {
+    if (!tree.is_object()) return Expected("names, each with a value");
+    values.clear();
+    for (const auto& [name, value] : tree.items()) {
+      RETURN_IF_ERROR(Within(name, Read(value, values[name])));
     }
     return {};
   }

@@ -82,6 +82,8 @@ class Encoder {
     return object;
   }
 
+  static Tree Encode(const std::map<std::string, std::string>& texts) { return texts; }
+
   // As in a report.
   static Tree Encode(const std::shared_ptr<const etcd::KeyIndex>& keys) {
     return keys ? etcd::KeysToJson(*keys).dump() : "none";

@@ -48,7 +48,8 @@ RESCUE_FIELDS(etcd::Copy, label, unreadable, cluster_id, member_id, member_name,
 RESCUE_FIELDS(causes::KeyHash, revision, compact_revision, hash);
 RESCUE_FIELDS(causes::ClusterState, alarms, db_size, version, needs_login);
 RESCUE_FIELDS(causes::MemberState, member, reach, reason, cluster_id, members, is_leader,
-              is_on_this_machine, is_peer_port_blocked, reads, cluster, revision, hash, data);
+              is_on_this_machine, is_peer_port_blocked, reads, cluster, revision, hash, data,
+              is_listed_at_loopback);
 RESCUE_FIELDS(causes::Corruption, database, wal, behind_snapshot, is_database_missing,
               is_wal_missing, is_wal_older, skips_writes);
 RESCUE_FIELDS(causes::Alarms, no_space, corrupt);
@@ -68,9 +69,11 @@ RESCUE_FIELDS(causes::MachineSearch, has_found_nothing, missing, copies, network
               addresses);
 RESCUE_FIELDS(causes::Process, is_running, age, lock_holder, lock_holder_id, is_connected, commits,
               overdue);
+RESCUE_FIELDS(causes::FileFault, file, line, reason);
 RESCUE_FIELDS(causes::Configuration, name, file, is_pod, is_generated, checks_own_address,
               is_address_set, version, quota, new_peer_urls, new_client_urls, lists_only_itself,
-              remove_force_flag, foreign_address);
+              remove_force_flag, foreign_address, faults, settings_file, variable_files,
+              is_on_docker_volume);
 RESCUE_FIELDS(causes::CertificateProblem, kind, is_for_peers, text, cure, member);
 RESCUE_FIELDS(causes::RejoinObstacle, reason, cure);
 RESCUE_FIELDS(causes::RejoinSite, quota, how_to_raise_quota, free_bytes, max_learners,

@@ -40,6 +40,26 @@ def exits_at_start(lab):
     expect(lab, "crash-loop", names="keeps exiting")
 
 
+@scene("configuration-invalid")
+def config_file_is_rejected(lab):
+    member, = lab.start(1)
+    member.stop()
+    config = "/etc/etcd/etcd.conf.yml"
+    member.flags["config-file"] = config
+    valid = f"name: m1\ndata-dir: {member.data}\ninitial-advertise-peer-urls: {member.peer_url}\n"
+
+    write_file(config, valid + " quota-backend-bytes: 8589934592\n")
+    member.crash()
+    expect(lab, "configuration-invalid", names="line 4 of " + config)
+    found = lab.rescue.run("diagnose", "--json").stdout
+    check("configuration-invalid" in found and "--from" not in found, "without a directory: " + found)
+
+    # Only etcd's log shows this one.
+    write_file(config, valid + "election-timeout: 90000\n")
+    member.crash()
+    expect(lab, "configuration-invalid", names="correct that setting in " + config)
+
+
 @scene("disk-stalls", only=since("3.5"))
 def disk_stalls(lab):
     member, = lab.start(1)
@@ -66,6 +86,22 @@ def name_is_gone(lab):
     member.restart()
     cause = expect(lab, "peers-unresolved", names="m2.example.test")
     check("member remove" not in cause["next"] + cause["note"], "a healthy member is to be removed")
+
+
+@scene(only=is_newest_3_5)
+def names_stand_for_addresses(lab):
+    """The member list has host names, and the node's flags have their addresses."""
+    write_file("/etc/nsswitch.conf", "hosts: files\n")
+    write_file("/etc/hosts", "127.0.0.1 localhost m1.example.test\n127.0.0.2 m2.example.test\n")
+    member, _ = lab.create_members(2)
+    lab.flags["initial-cluster"] = "m1=http://m1.example.test:2380,m2=http://m2.example.test:2380"
+    lab.start(2)
+    del lab.flags["initial-cluster"]
+    member.restart()
+    lab.check_serves()
+    diagnosis = lab.rescue.run("diagnose", member.data, "--json").json()["diagnosis"]
+    check(diagnosis["cause"] == "healthy", "not healthy: %s" % diagnosis)
+    check(len(diagnosis["member_data"]["others"]) == 1, "a member is listed twice: %s" % diagnosis)
 
 
 @scene("pod-not-started", "no-etcd", only=is_newest_3_5)

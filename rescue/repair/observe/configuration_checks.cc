@@ -1,0 +1,46 @@
+#include "rescue/repair/observe/configuration_checks.h"
+
+#include "rescue/repair/observe/node_state.h"
+
+namespace rescue::observe {
+namespace {
+
+// An etcd that has started from the file as it is now, and has found its data, refutes the fault.
+bool IsRefutedByProcess(const Observation& observation, std::string_view file) {
+  const causes::Observations& seen = observation.seen;
+  const bool responds = seen.self.reach >= causes::Reach::kAlive || seen.process.commits;
+  if (!responds || !seen.process.age || seen.data.summary.revision <= 1) return false;
+  const auto status = observation.node.view().Stat(file.substr(file.starts_with('/') ? 1 : 0));
+  const auto started = std::chrono::system_clock::now().time_since_epoch() - *seen.process.age;
+  return status && std::chrono::nanoseconds(status->modified) < started;
+}
+
+}  // namespace
+
+void CheckConfiguration(Observation& observation, const node::Resolver& resolve) {
+  if (!observation.target.node) return;
+  const node::Layout& layout = observation.target.node->layout;
+  causes::Configuration& configuration = observation.seen.configuration;
+  for (const node::ConfigurationFault& fault : layout.faults) {
+    if (IsRefutedByProcess(observation, fault.file)) continue;
+    configuration.faults.push_back(
+        {fault.file, static_cast<std::uint64_t>(fault.line), fault.reason});
+  }
+  if (!layout.etcd) return;
+  const node::Manifest& etcd = *layout.etcd;
+  configuration.settings_file = etcd.settings_file;
+  const node::Mount* const mount = node::FindMount(etcd, etcd.data_dir);
+  configuration.is_on_docker_volume = mount != nullptr && !mount->unmounted.empty();
+  if (const auto& unit = observation.node.unit()) {
+    for (const auto& [variable, file] : unit->places) {
+      if (variable.starts_with("ETCD_")) configuration.variable_files[variable] = file;
+    }
+  }
+  const raftlog::Member& self = observation.seen.self.member;
+  if (node::CompareAddress(etcd, self.name, self.peer_urls, resolve) == node::Address::kMoved) {
+    configuration.new_peer_urls = etcd.initial_advertise_peer_urls;
+    configuration.new_client_urls = etcd.advertise_client_urls;
+  }
+}
+
+}  // namespace rescue::observe
