@@ -113,10 +113,11 @@ Detected ConfigurationInvalid(const Situation& s) {
                              : s.Failing("") + ": its configuration has an error.",
               .evidence = describe(first)};
   if (faults.size() > 1) cause.details = {describe(faults[1])};
-  if (!s.has_data()) cause.note = Say("restore nothing yet: the data may be intact");
+  if (!s.has_data()) cause.note = Say("do not restore a backup yet: the data may be intact");
   const bool needs_reload = first.file.contains("/systemd/") && !s.is_copy;
-  cause.steps = Say(fmt::format("correct {}{}; then run this command again", PlaceOfFault(first),
-                                needs_reload ? ", and run systemctl daemon-reload" : ""));
+  cause.steps = Say(fmt::format(
+      "{} {}{}; then run this command again", first.line == 0 ? "create or correct" : "correct",
+      PlaceOfFault(first), needs_reload ? ", and run systemctl daemon-reload" : ""));
   return cause;
 }
 

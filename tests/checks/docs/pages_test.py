@@ -31,7 +31,7 @@ NAMED_WORDS = {"image/export", "tests/run"}   # every word that they take is in 
 # Options that the manual names without their program: of etcd, the API server and rescue-client.
 OF_OTHERS = {"--force-new-cluster", "--initial-cluster", "--v2-deprecation", "--encryption-provider-config", "--insecure",
              "--quota-backend-bytes", "--enable-v2", "--skip-hash-check", "--initial-advertise-peer-urls",
-             "--listen-peer-urls", "--max-learners", "--auto-tls"}
+             "--listen-peer-urls", "--max-learners", "--auto-tls", "--config-file"}
 
 
 def read(path: str) -> str:
