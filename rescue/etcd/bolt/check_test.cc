@@ -97,8 +97,8 @@ TEST_CASE("Long keys that share their start are told apart") {
   small.file.SetChild(small.branch, 0, 3);
   small.file.SetChild(small.branch, 1, 2);
   const auto report = MustCheck(small.file);
-  CHECK(Has(report, ProblemKind::kKeyOrder, 3, "ends with key"));
-  CHECK(Has(report, ProblemKind::kKeyOrder, 2, "starts with key"));
+  CHECK(Has(report, ProblemKind::kKeyOrder, 3, "last key is above"));
+  CHECK(Has(report, ProblemKind::kKeyOrder, 2, "first key is below"));
 }
 
 TEST_CASE("Exchanged children are found on both pages") {
@@ -106,8 +106,8 @@ TEST_CASE("Exchanged children are found on both pages") {
   small.file.SetChild(small.branch, 1, 4);
   small.file.SetChild(small.branch, 2, 3);
   const auto report = MustCheck(small.file);
-  CHECK(Has(report, ProblemKind::kKeyOrder, 4, "ends with key"));
-  CHECK(Has(report, ProblemKind::kKeyOrder, 3, "starts with key"));
+  CHECK(Has(report, ProblemKind::kKeyOrder, 4, "last key is above"));
+  CHECK(Has(report, ProblemKind::kKeyOrder, 3, "first key is below"));
   CHECK(report.problem_count == 2);
 }
 
@@ -122,7 +122,7 @@ TEST_CASE("A last child is held to the limit of the pages above its parent") {
   auto* key = &built.KeyByte(5, 3);
   key[0] = std::byte{'z'};
   const auto report = MustCheck(built);
-  CHECK(HasOnly(report, ProblemKind::kKeyOrder, 5, "ends with key"));
+  CHECK(HasOnly(report, ProblemKind::kKeyOrder, 5, "last key is above"));
 }
 
 TEST_CASE("A page used by two parents, or by two buckets, is reported once") {

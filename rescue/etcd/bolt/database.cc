@@ -210,9 +210,7 @@ Status Bucket::ForEach(const Visitor& visit, ByteView from) const {
     if (!key) return InBucket(key.error(), path_);
     // Also what ends the walk when pages are used twice: it can't go back without being seen here.
     if (!previous.empty() && !KeyLess(previous, *key)) {
-      return InBucket({ErrorKind::kDataDamaged, "bolt-page",
-                       fmt::format("keys are out of order: {} follows {}", Printable(*key),
-                                   Printable(previous)),
+      return InBucket({ErrorKind::kDataDamaged, "bolt-page", "keys are out of order",
                        "run the status command to check every page and locate the corruption"},
                       path_);
     }

@@ -251,8 +251,8 @@ class TreeVerifier {
       const auto limit = ExactKey(place.lower.page, place.lower.element);
       if (first && limit && KeyLess(*first, *limit)) {
         Problem(ProblemKind::kKeyOrder, page,
-                fmt::format("the page starts with key {}, but page {} requires keys of at least {}",
-                            Printable(*first), place.lower.page, Printable(*limit)),
+                fmt::format("its first key is below the range that branch page {} assigns to it",
+                            place.lower.page),
                 place, walk);
       }
     }
@@ -263,8 +263,8 @@ class TreeVerifier {
     const auto limit = ExactKey(place.upper.page, place.upper.element);
     if (last && limit && !KeyLess(*last, *limit)) {
       Problem(ProblemKind::kKeyOrder, page,
-              fmt::format("the page ends with key {}, but page {} requires keys below {}",
-                          Printable(*last), place.upper.page, Printable(*limit)),
+              fmt::format("its last key is above the range that branch page {} assigns to it",
+                          place.upper.page),
               place, walk);
     }
   }

@@ -34,7 +34,7 @@ std::string WhyBehind(const Comparison& comparison, std::size_t after, std::size
     return "etcd has raised a CORRUPT alarm for this member";
   }
   if (!worse.damage.empty() && best.damage.empty())
-    return "it is corrupt: " + WithoutCode(worse.damage.front());
+    return "it needs a repair: " + WithoutCode(worse.damage.front());
   if (worse.repair_loss.value_or(0) > best.repair_loss.value_or(0)) {
     return "its repair would lose more writes";
   }
@@ -169,8 +169,9 @@ void WarnAboutRecommended(Comparison& comparison) {
         fmt::format("the database of {} is corrupt, but its WAL continues the intact one of {}",
                     best.label, comparison.survivors[*base].label));
   } else if (!best.damage.empty()) {
-    comparison.warnings.push_back(fmt::format("{} is corrupt, but no other survivor is better: {}",
-                                              best.label, WithoutCode(best.damage.front())));
+    comparison.warnings.push_back(
+        fmt::format("{} needs a repair, but no other survivor is better: {}", best.label,
+                    WithoutCode(best.damage.front())));
   }
   if (HasCorruptAlarm(best, comparison.survivors)) {
     comparison.warnings.push_back(fmt::format(

@@ -495,7 +495,7 @@ std::string FindCorruptStructure(const Findings& findings) {
   if (findings.check) {
     const auto& problems = findings.check->problems;
     const auto first = std::ranges::find_if(problems, &bolt::PageProblem::is_damage);
-    if (first != problems.end()) return fmt::format("page {} is corrupt", first->page);
+    if (first != problems.end()) return fmt::format("page {} is invalid", first->page);
     if (findings.check->unreadable_count > 0) return "it holds records that etcd cannot read";
     if (std::string foreign = FindForeignBucket(*findings.check); !foreign.empty()) return foreign;
   }

@@ -231,7 +231,7 @@ commands:
                 applied fewer entries (up to 79)
                 m1: it was removed from the cluster; only a restore with a new member
                 ID could use it
-      warning   m2 is corrupt, but no other survivor is better: the database is
+      warning   m2 needs a repair, but no other survivor is better: the database is
                 corrupt: page 5 is corrupt
       next      1. stop the other members, and wait until etcd has exited:
                 on m3: systemctl stop etcd

@@ -182,7 +182,7 @@ commands:
       m3 has the best copy, and has to be recovered.
       because   m3: its Raft log ends at term 4, index 86
                 m1: its Raft log ends in an older term (term 3, index 70)
-      warning   m3 is corrupt, but no other survivor is better: the database is
+      warning   m3 needs a repair, but no other survivor is better: the database is
                 corrupt: page 5 is corrupt
       question  is m2 switched off, or lost for good?
       if no     check the network, then compare the reports of all members
