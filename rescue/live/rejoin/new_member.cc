@@ -114,8 +114,9 @@ Status NewMember::CheckIsRunning() {
     has_run_ = true;
     return {};
   }
-  if (has_run_) {
-    return NotYet("etcd has started and exited again; its log says why",
+  if (has_run_ || is_started_) {
+    return NotYet(has_run_ ? "etcd has started and exited again; its log says why"
+                           : "etcd was started, and has not opened its database yet",
                   {{.command = RescueCommand("diagnose"), .action = Action::kDiagnose}});
   }
   const Steps start = {HowToStart(target_)};
@@ -217,7 +218,8 @@ Result<bool> NewMember::IsPromoted(const Cluster& cluster) {
 }
 
 // A false voter catches up too, because only a connected etcd learns of its removal and exits.
-Status NewMember::MakeVoter() {
+Status NewMember::MakeVoter(bool is_started) {
+  is_started_ = is_started;
   membership_.waiter().Say("waiting for etcd to start and catch up");
   RETURN_IF_ERROR(membership_.Repeat([&](const Cluster& cluster) { return IsCaughtUp(cluster); }));
   membership_.waiter().Say("promoting it to a voter");

@@ -16,9 +16,10 @@ class NewMember {
             ClusterWatcher& watcher, Membership& membership)
       : id_(id), target_(target), client_(client), watcher_(watcher), membership_(membership) {}
 
-  // Waits for it to catch up, and promotes it. Errors: "rejoin-timeout"; kVerificationFailed
-  // kFalseVoter, "log-diverges", "quota-too-small".
-  Status MakeVoter();
+  // Waits for it to catch up, and promotes it. With `is_started`, the operator is not asked to start
+  // etcd. Errors: "rejoin-timeout"; kVerificationFailed kFalseVoter, "log-diverges",
+  // "quota-too-small".
+  Status MakeVoter(bool is_started);
   // Returns the number of voters. Errors: kVerificationFailed "hash-mismatch", "quota-too-small".
   Result<std::size_t> Verify();
 
@@ -42,6 +43,7 @@ class NewMember {
   ClusterWatcher& watcher_;
   Membership& membership_;
 
+  bool is_started_ = false;
   bool has_run_ = false;
   int times_behind_ = 0;  // its revision was below the goal although it had applied the entries
   std::optional<MemberStatus> goal_;      // the leader's state when the member first connected

@@ -17,20 +17,26 @@ std::string MovedManifestOf(const datadir::Target& target) {
   return target.node->layout.moved_manifest.empty() ? "" : "/" + target.node->layout.manifest;
 }
 
-void StartEtcd(const Outcome& outcome, const datadir::Target& target, const Progress& progress) {
-  if (!outcome.unit.empty() && !StartUnit(outcome.unit)) {
-    progress(fmt::format("systemctl could not start {}", Printable(outcome.unit)));
+// Returns whether etcd's unit or container was started. kubelet may still delay a static pod.
+bool StartEtcd(const Outcome& outcome, const datadir::Target& target, const Progress& progress) {
+  bool is_started = false;
+  if (!outcome.unit.empty()) {
+    is_started = StartUnit(outcome.unit);
+    if (!is_started) progress(fmt::format("systemctl could not start {}", Printable(outcome.unit)));
   }
-  if (!outcome.container_start.empty() && !StartContainer(outcome.container_start)) {
-    progress(fmt::format("could not run `{}`", Printable(outcome.container_start)));
+  if (!outcome.container_start.empty()) {
+    is_started = StartContainer(outcome.container_start);
+    if (!is_started)
+      progress(fmt::format("could not run `{}`", Printable(outcome.container_start)));
   }
-  if (outcome.moved_manifest.empty()) return;
+  if (outcome.moved_manifest.empty()) return is_started;
   const Status moved =
       MoveManifestBack(outcome.moved_manifest, std::string(target.places.kind->manifest));
   if (!moved) {
     progress(fmt::format("could not move {} back: {}", Printable(outcome.moved_manifest),
                          moved.error().message));
   }
+  return is_started;
 }
 
 std::string DiagnoseCommand(const datadir::Target& target) {
@@ -239,8 +245,8 @@ Status Rejoin::Join(Plan& plan, const Progress& progress) {
     ASSIGN_OR_RETURN(outcome_.voters, member.Verify());
     return {};
   }
-  StartEtcd(outcome_, target, progress);
-  Status status = member.MakeVoter();
+  const bool is_started = StartEtcd(outcome_, target, progress);
+  Status status = member.MakeVoter(is_started);
   if (!status && status.error().code == kFalseVoter && !plan.adds_voter) {
     Result<Plan> again = PlanForFalseVoter();
     if (again && again->adds_voter) {

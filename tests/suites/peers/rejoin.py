@@ -261,8 +261,10 @@ def under_systemd(bench, version):
         with concurrent.futures.ThreadPoolExecutor() as pool:
             run = pool.submit(member.rejoin, "--yes", setup=setup)
             wait_until("systemctl", lambda: run.done() or len(read_calls()) == 2)
+            concurrent.futures.wait([run], timeout=3.5)  # rejoin reports what it waits for after 3 s.
             member.start(restart=False)
-            run.result()
+            said = run.result().said
+        check("systemctl start etcd" not in said, "rejoin asks for a start after its own: " + said)
         check(read_calls() == ["reset-failed -- etcd", "start --no-block -- etcd"], str(read_calls()))
         check(old_files <= member.file_hashes(), "old files were changed or deleted")
         return cluster.check_whole(member)
