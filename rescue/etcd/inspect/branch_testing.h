@@ -41,11 +41,12 @@ class Branch {
     return *this;
   }
   Branch& Delete(const std::string& key) {
-    // Two branches that delete the same key in the same state have not parted.
-    static std::map<std::pair<std::uint64_t, std::string>, std::uint64_t> deletions;
+    // Two branches that delete the same key at the same revision have not parted.
+    static std::map<std::tuple<std::uint64_t, std::uint64_t, std::string>, std::uint64_t> deletions;
     const std::uint64_t before = serials_.back();
     BeginWrite();
-    serials_.back() = deletions.try_emplace({before, key}, serials_.back()).first->second;
+    serials_.back() =
+        deletions.try_emplace({before, revision_, key}, serials_.back()).first->second;
     records_.push_back({.revision = {revision_, 0}, .key = key, .value = {}, .tombstone = true});
     last_serial_[key] = serials_.back();
     live_.erase(key);
