@@ -56,6 +56,22 @@ Cause WithDivergedMinority(const Situation& s, const Members& same, const Member
   return cause;
 }
 
+// A running member does not show whether it was restored from a backup or repaired from stale data.
+// Its report does, so the comparison stays the next step, and the restored cluster keeps running.
+Cause WithRestoredCluster(const Situation& s, const MemberState& restored, Cause cause) {
+  cause = WithComparison(s, std::move(cause));
+  cause.note = RejoinSteps(s.commands.rejoin, &restored.member);
+  const std::string advice =
+      fmt::format("if {} was restored on purpose, replace this member", NameOf(restored.member));
+  if (cause.note.size() == 1 && cause.note.front().action == Action::kRejoin) {
+    cause.note.front().sentence = advice;
+    cause.note.front().is_one_line = true;
+  } else {
+    cause.note = Say(advice + " instead of starting it");
+  }
+  return cause;
+}
+
 // etcd has compared the hashes itself, when it started.
 Detected FailedCorruptionCheck(const Situation& s) {
   if (s.responds() || !s.DiedOf("members-diverged")) return {};
@@ -161,6 +177,9 @@ Detected ClusterIdMismatch(const Situation& s) {
                                 s.name, NamesOf(s.foreign));
   } else if (other.reach != Reach::kHasLeader) {
     return WithStray(s, other, std::move(cause));
+  }
+  if (other.reach == Reach::kHasLeader && s.WeighAgainst(other).parting.second.is_restore) {
+    return WithRestoredCluster(s, other, std::move(cause));
   }
   // Starting this member could bring up a second cluster beside the one that serves.
   return WithComparison(s, std::move(cause));

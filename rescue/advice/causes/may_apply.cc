@@ -167,11 +167,26 @@ std::string DescribeUnknown(const Members& members, const std::set<std::string>&
                      Plural(members.size(), "was", "were"), fmt::join(reasons, "; "));
 }
 
+// Returns the members of this data's cluster that now serve another one under the same name.
+Members FindMovedMembers(const Situation& s) {
+  return Having(s, [&](const MemberState& other) {
+    const raftlog::Member* const entry = FindByAddress(other.members, other.member);
+    return other.reach == Reach::kHasLeader && other.member.id != 0 &&
+           compat::Contains(s.foreign, other.member) && entry != nullptr &&
+           entry->name == other.member.name;
+  });
+}
+
 ApplyPermit DescribeDoubts(const Situation& s, const RunningMembers& running) {
   ApplyPermit permit;
   permit.not_responding = Joined({s.stopped, s.unreachable});
   permit.question = AskWhetherOff(Joined({s.unreachable, s.not_asked}));
-  if (!s.stopped.empty()) {
+  if (const Members moved = FindMovedMembers(s); !moved.empty()) {
+    permit.caution = fmt::format(
+        "{} {} another cluster, perhaps after a restore, and this data would become a second "
+        "cluster; unless `compare` chose this member, run diagnose first",
+        NamesOf(moved), Plural(moved.size(), "serves", "serve"));
+  } else if (!s.stopped.empty()) {
     permit.caution =
         fmt::format("the {} of {} {} up; unless `compare` chose this member, run diagnose first",
                     Plural(s.stopped.size(), "machine", "machines"), NamesOf(s.stopped),
