@@ -3,6 +3,7 @@
 #include <ranges>
 
 #include "rescue/etcd/inspect/diagnosis.h"
+#include "rescue/etcd/inspect/identity.h"
 #include "rescue/etcd/inspect/membership.h"
 #include "rescue/etcd/inspect/startup_simulator.h"
 
@@ -74,6 +75,8 @@ void TakeMembership(const Findings& findings, Copy& summary) {
     }
   }
   summary.alone = SimulateBoot(findings, RuleFor(findings)).leads_alone;
+  const auto identity = Identify(findings, "");
+  if (identity) SetMembers(summary, identity->self, identity->others);
 }
 
 // A removal is not damage, and has a field of its own.
@@ -160,6 +163,19 @@ Copy DescribeCopy(const FileView& data, const Findings& findings, std::string la
     copy.origin = LogOrigin::kRestore;
   }
   return copy;
+}
+
+void SetMembers(Copy& copy, const raftlog::Member& holder,
+                std::span<const raftlog::Member> members) {
+  copy.peer_urls = holder.peer_urls;
+  copy.partner_urls.clear();
+  for (const raftlog::Member& member : members) {
+    // A member publishes its client URLs once it has a leader. etcdutl lists members without them.
+    if (member.client_urls.empty()) continue;
+    std::ranges::copy_if(
+        member.peer_urls, std::back_inserter(copy.partner_urls),
+        [&](const std::string& url) { return !compat::Contains(holder.peer_urls, url); });
+  }
 }
 
 Copy CopyAtRevision(std::string label, std::uint64_t revision, std::uint64_t cluster_id) {

@@ -92,6 +92,10 @@ struct Copy {
   // etcd found a difference and could not determine which member is wrong.
   std::vector<std::uint64_t> corrupt_members;
 
+  std::vector<std::string> peer_urls;  // of its own member
+  // The peer URLs of the other members that have run in its cluster (SetMembers).
+  std::vector<std::string> partner_urls;
+
   bool usable() const { return has_log || has_backend; }
   // Whether it has every write that its cluster has committed.
   bool is_current() const { return is_running && serves; }
@@ -110,6 +114,11 @@ struct RescueTraces {
 // The description without the keys, which take a pass over the whole database.
 Copy DescribeCopy(const FileView& data, const Findings& findings, std::string label,
                   const RescueTraces& traces = {});
+
+// Records which member holds the copy, and with which others it has run. `members` is that member's
+// list, with or without itself.
+void SetMembers(Copy& copy, const raftlog::Member& holder,
+                std::span<const raftlog::Member> members);
 
 // A running member or a backup, of which little more than the revision is known.
 Copy CopyAtRevision(std::string label, std::uint64_t revision, std::uint64_t cluster_id = 0);

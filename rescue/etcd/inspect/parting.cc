@@ -87,6 +87,11 @@ bool IsSeenToDiffer(const Copy& copy, const Copy& other) {
   return !other.member_name.empty() && compat::Contains(copy.differs_from, other.member_name);
 }
 
+// Whether the member that holds `copy` has been a running member of the other copy's cluster.
+bool HasRunIn(const Copy& copy, const Copy& other) {
+  return std::ranges::find_first_of(copy.peer_urls, other.partner_urls) != copy.peer_urls.end();
+}
+
 // All evidence about one pair of copies.
 class CopyPair {
  public:
@@ -180,6 +185,27 @@ class CopyPair {
     if (!match_.different || number < *match_.different) common_entry_ = entry;
   }
 
+  // Only a restore gives the same data another cluster ID.
+  bool HasNewId(const PairSide& own, const PairSide& other) const {
+    return HaveOtherIds(own.copy, other.copy) &&
+           (parting_.has_common_past || own.copy.origin == LogOrigin::kRestore);
+  }
+
+  // Whether `own` was restored on a member of the other copy's cluster, and the other's member has
+  // not followed it. Unlike indexes and revisions, that orders two restores of the same backup.
+  bool HasReplaced(const PairSide& own, const PairSide& other, bool has_forked) const {
+    const LogOrigin origin = own.copy.origin;
+    if (origin == LogOrigin::kBootstrap || !HasRunIn(own.copy, other.copy) ||
+        HasRunIn(other.copy, own.copy)) {
+      return false;
+    }
+    if (!HasNewId(own, other))
+      return has_forked && origin == LogOrigin::kRestore && !logs_.has_left;
+    // Without a trace of a restore, `own` may be the original data, which has reappeared.
+    return origin != LogOrigin::kUnknown || own.was_ever_restored() ||
+           own.copy.last_term >= kTermUnit;
+  }
+
   // Whether `own` is a restore that `other` does not continue. Both may have been restored once.
   bool IsRestore(const PairSide& own, const PairSide& other, bool has_forked) const {
     const LogOrigin origin = own.copy.origin;
@@ -188,9 +214,9 @@ class CopyPair {
         own.last <= 1 || own.copy.cluster_id == 0 || other.copy.cluster_id == 0) {
       return false;
     }
-    // Only a restore gives the same data another cluster ID.
-    const bool has_new_id = HaveOtherIds(own.copy, other.copy) &&
-                            (parting_.has_common_past || origin == LogOrigin::kRestore);
+    if (HasReplaced(other, own, has_forked)) return false;
+    if (HasReplaced(own, other, has_forked)) return true;
+    const bool has_new_id = HasNewId(own, other);
     if (!own.was_ever_restored() && !has_new_id) return false;
     if (other_origin == LogOrigin::kBootstrap || HasShorterLog(own, other)) return true;
     if (HasShorterLog(other, own)) return false;

@@ -146,6 +146,9 @@ json KeyJson(const ListedKey& key) {
   return document;
 }
 
+// Each of a report's own peer URLs is compared with all that the other reports list.
+constexpr std::size_t kMaxOwnPeerUrls = 1000;
+
 // Written on one machine and read on another.
 template <MaybeConst<Copy> Survivor, typename Act>
 void ForEachField(Survivor& survivor, const Act& act) {
@@ -351,6 +354,8 @@ json ToJson(const Copy& survivor) {
   document["entry_samples"] = survivor.entry_samples;
   document["origin"] = Name(survivor.origin);
   document["bumps"] = survivor.bumps;
+  document["peer_urls"] = survivor.peer_urls;
+  document["partner_urls"] = survivor.partner_urls;
   document["intact_log"] = survivor.is_log_intact;
   document["beyond_repair"] = survivor.is_beyond_repair;
   document["unapplied_writes"] = survivor.unapplied_writes;
@@ -376,6 +381,10 @@ Result<Copy> ReadSummary(const json& document) {
     survivor.bumps = document.value(field = "bumps", std::vector<RevisionBump>());
     if (survivor.bumps.size() > kMaxBumps) return Fail(ErrorKind::kUsage, "bad-summary", field);
     survivor.entry_samples = document.value(field = "entry_samples", HistorySamples());
+    survivor.peer_urls = document.value(field = "peer_urls", std::vector<std::string>());
+    if (survivor.peer_urls.size() > kMaxOwnPeerUrls)
+      return Fail(ErrorKind::kUsage, "bad-summary", field);
+    survivor.partner_urls = document.value(field = "partner_urls", std::vector<std::string>());
     const std::string origin = document.value(field = "origin", "");
     for (std::size_t number = 0; number < CountOf<LogOrigin>(); ++number) {
       if (origin == Name(static_cast<LogOrigin>(number)))

@@ -142,6 +142,9 @@ Result<Loss> CompareCopies(const OldData& data, const LocalMember& local, const 
   etcd::Copy theirs =
       etcd::CopyAtRevision("the cluster", cluster.leader().status->revision, cluster.id);
   theirs.is_running = theirs.serves = true;
+  std::vector<raftlog::Member> listed;
+  std::ranges::transform(cluster.members, std::back_inserter(listed), &ClusterMember::member);
+  etcd::SetMembers(theirs, cluster.leader().member, listed);
   live::AskPosition(client, endpoint, theirs);
   if (MatchHashes(data, endpoint, client, member, theirs))
     return WeighLoss(member, theirs, has_same_ids);
