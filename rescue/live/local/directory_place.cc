@@ -48,6 +48,17 @@ bool WorksBesideEtcd(const Request& request, const datadir::Target& target) {
   return NeedsPlan(command) && (is_in_place || HasMovedManifest(target));
 }
 
+// A command that only reads needs no lock, and need not see etcd's process, which may be in another
+// container of the pod.
+bool ReadsWithoutLock(const Request& request, LocalEtcd::State state) {
+  const Command command = request.command;
+  const bool is_hidden = state == LocalEtcd::State::kHidden;
+  if (command == Command::kInspect) return is_hidden && !request.before_undo;
+  if (command == Command::kPlan) return is_hidden && RestoresBackup(request);
+  return (command == Command::kReadOnlyTask || command == Command::kVerify) &&
+         (is_hidden || state == LocalEtcd::State::kRunning);
+}
+
 std::unexpected<Error> MustBeStopped(const datadir::Target& target, const LocalEtcd& local,
                                      std::string_view reason) {
   const std::string_view stop = target.places.kind->procedures.stop;
@@ -183,7 +194,13 @@ Status Directory::OpenToRead() {
   if (!local_) local_.emplace(target_);
   is_open_ = true;
   restarts_ = target_.supervision().restarts;
-  return Lock();
+  Status locked = Lock();
+  if (locked || locked.error().code != "in-use") return locked;
+  const LocalEtcd::State state = local_->Look();
+  if (!ReadsWithoutLock(request, state)) return locked;
+  facts_.running = state == LocalEtcd::State::kHidden ? "a process in another PID namespace"
+                                                      : local_->process().name();
+  return {};
 }
 
 Status Directory::Lock() {

@@ -28,12 +28,8 @@ struct BackupsCommand {
     ASSIGN_OR_RETURN(auto listing,
                      session::ListBackups(backups, !places.request.quick, looking.Progress()));
     if (!places.directories.empty() || !places.disks.empty()) {
-      const auto look = [&](const datadir::Target& target) -> Result<std::string> {
-        ASSIGN_OR_RETURN(const auto findings, etcd::Inspect(*target.data, {false, {}}));
-        listing.survivor = report::RevisionsOf(findings);
-        return fmt::format("the survivor's database is at revision {}", listing.survivor->backend);
-      };
-      RETURN_IF_ERROR(looking.Into(places, look));
+      ASSIGN_OR_RETURN(const auto findings, looking.InspectQuickly(places));
+      listing.survivor = report::RevisionsOf(findings);
     }
     found.TakeAll(listing);
     RETURN_IF_ERROR(backups.Close());

@@ -178,7 +178,7 @@ void Declare(CLI::App& app, bool all, std::function<int(const Typed&)>& chosen) 
       std::string name = command.name;
       CLI::App* parent = &app;
       if (const std::size_t space = name.find(' '); space != std::string::npos) {
-        parent = app.add_subcommand(name.substr(0, space), "save a snapshot of a stopped member")
+        parent = app.add_subcommand(name.substr(0, space), "save a snapshot of a member")
                      ->require_subcommand(1)
                      ->group(group);
         name.erase(0, space + 1);

@@ -10,6 +10,7 @@
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/live/local/directories.h"
 #include "rescue/repair/datadir/changing_files.h"
+#include "rescue/repair/observe/member_data.h"
 #include "rescue/repair/report/disk.h"
 #include "rescue/repair/session/open_file.h"
 
@@ -52,6 +53,17 @@ Status Looking::Beside(PlaceWords words, Look look) {
   });
   RETURN_IF_ERROR(read);
   return {};
+}
+
+Result<etcd::Findings> Looking::InspectQuickly(PlaceWords words) {
+  etcd::Findings findings;
+  RETURN_IF_ERROR(
+      Beside(std::move(words), [&](const datadir::Target& target) -> Result<std::string> {
+        ASSIGN_OR_RETURN(findings,
+                         observe::InspectUntilSettled(target, /*check_database=*/false).findings);
+        return fmt::format("the database is at revision {}", report::RevisionsOf(findings).backend);
+      }));
+  return findings;
 }
 
 session::BackupProgress Looking::Progress() const {

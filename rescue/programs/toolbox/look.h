@@ -38,10 +38,13 @@ struct Looking {
   session::Observer& observer;
   std::vector<session::Outcome> outcomes = std::vector<session::Outcome>(1);
 
-  // Opens the only place that was named, or that there is, for `look`; closes it again.
+  // Opens the only place that was named, or that there is, for `look`; closes it again. The
+  // files of a running etcd are shown as of one moment.
   Status Into(PlaceWords words, Look look);
-  // The same beside an etcd that serves: a data directory is not locked.
+  // The same without a lock, for a `look` that copes with files that a running etcd changes.
   Status Beside(PlaceWords words, Look look);
+  // A quick inspection. Unlike Into, it works beside a busy etcd with a database of any size.
+  Result<etcd::Findings> InspectQuickly(PlaceWords words);
   session::BackupProgress Progress() const;
 };
 

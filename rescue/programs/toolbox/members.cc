@@ -8,18 +8,14 @@ struct MembersCommand {
 
   void Declare(CLI::App& command) { places.Declare(command); }
   int Run(const Typed&) const {
-    return ShowFound(places, "members", /*has_written=*/false, [&](Looking& looking, Found& found) {
-      return looking.Into(places, [&](const datadir::Target& target) -> Result<std::string> {
-        ASSIGN_OR_RETURN(const auto findings, etcd::Inspect(*target.data, {false, {}}));
-        const auto audit = etcd::AuditMembership(findings);
-        found.Take(audit);
-        if (!places.verbose) found.lines = report::Brief(audit);
-        return fmt::format(
-            "{} in {}, {}", Plural(audit.rows.size(), "# member", "# members"),
-            Plural(audit.places.size(), "# membership source", "# membership sources"),
-            Plural(audit.differences.size(), "# difference", "# differences"));
-      });
-    });
+    const auto list = [&](Looking& looking, Found& found) -> Status {
+      ASSIGN_OR_RETURN(const auto findings, looking.InspectQuickly(places));
+      const auto audit = etcd::AuditMembership(findings);
+      found.Take(audit);
+      if (!places.verbose) found.lines = report::Brief(audit);
+      return {};
+    };
+    return ShowFound(places, "members", /*has_written=*/false, list);
   }
 };
 

@@ -38,7 +38,7 @@ struct SaveCommand {
 
 const Command kSnapshotSaveCommand = {
     .name = "snapshot save",
-    .help = "save a stopped member's database as a snapshot file, with its SHA-256",
+    .help = "save a member's database as a snapshot file, with its SHA-256",
     .examples = R"(
   etcd-rescue snapshot save /var/lib/etcd --out before.db
   etcd-rescue snapshot save --disk auto --secret master-secret.json --out before.db

@@ -41,8 +41,7 @@ std::vector<Suggestion> Suggestions() {
   constexpr Alternative kCompact{"apply", "compact and defragment the database offline",
                                  "--compact"};
   return {
-      {{"hashkv", "endpoint hashkv"},
-       {{"hash", "hash the keys of a snapshot or a stopped member"}}},
+      {{"hashkv", "endpoint hashkv"}, {{"hash", "hash the keys of a snapshot or a member"}}},
       {{"doctor", "health", "debug", "troubleshoot", "analyze", "fsck"}, {kDiagnose}},
       {{"endpoint"}, {kDiagnose}, Operands::kOfEtcdctl},
       {{"repair", "fix", "recover", "rescue", "heal"}, {kDiagnose, kApply, kRejoin}},
@@ -53,7 +52,7 @@ std::vector<Suggestion> Suggestions() {
       {{"snapshot restore"}, {kRestore}, Operands::kFile},
       {{"snapshot status"}, {{"status", "check a snapshot and show its revision", "", "FILE"}}},
       {{"backup", "save"},
-       {{"snapshot save", "save a snapshot of a stopped member", "--out", "FILE"},
+       {{"snapshot save", "save a snapshot of a member", "--out", "FILE"},
         {"backups", "list and check existing backups", "--from", "BACKUP"}},
        Operands::kFileOrData},
       {{"member", "join"}, {{"members", "list the members"}, kRejoin}, Operands::kOfEtcdctl},

@@ -45,14 +45,13 @@ Status ReadOnly(Session& session) {
   ASSIGN_OR_RETURN(Place* const found, Find(session));
   ASSIGN_OR_RETURN(const Instances unlocked, Unlock(session, *found));
   const Request& request = session.context.request;
+  if (request.command == Command::kInspect) return unlocked.InspectEach(Inspect);
+  RETURN_IF_ERROR(found->PinRunningData());
   if (request.command == Command::kReadOnlyTask) {
     return session.context.Do(Stage::kLook, [&] { return request.look(found->target()); });
   }
-  if (request.command == Command::kVerify) {
-    RETURN_IF_ERROR(VerifyAsItIs(unlocked.first()));
-    return unlocked.ForEachOther(VerifyAsItIs);
-  }
-  return unlocked.InspectEach(Inspect);
+  RETURN_IF_ERROR(VerifyAsItIs(unlocked.first()));
+  return unlocked.ForEachOther(VerifyAsItIs);
 }
 
 Status RunCommand(Session& session) {

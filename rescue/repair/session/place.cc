@@ -4,6 +4,7 @@
 #include "rescue/etcd/raftlog/log.h"
 #include "rescue/repair/datadir/changing_files.h"
 #include "rescue/repair/datadir/full_disk.h"
+#include "rescue/repair/datadir/pinned_data.h"
 
 namespace rescue::session {
 namespace {
@@ -32,6 +33,8 @@ void DropOwnCluster(const datadir::Target& target, const etcd::Plan* plan, repor
 }
 
 }  // namespace
+
+Status Place::PinRunningData() { return is_etcd_running() ? datadir::PinData(target_) : Status(); }
 
 std::function<Status()> Place::CheckAfterLastEdit() const {
   return datadir::CheckOldDatabaseUnused(target_);

@@ -24,6 +24,8 @@ class Place {
   virtual Status Read(const std::function<Status(const Context& context)>& read) {
     return read(context_);
   }
+  // Beside a running etcd, makes target() show the data as of one moment (datadir::PinData).
+  Status PinRunningData();
   // Frees the space that a plan and etcd's start need, if the place can and may. Returns true if it
   // has deleted files, so that the plan has to be made again.
   virtual Result<bool> MakeRoom(const RoomWanted& /*wanted*/) { return false; }

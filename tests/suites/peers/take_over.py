@@ -161,6 +161,17 @@ def start_cluster(bench, version, size, peer_host="127.0.0.1"):
     return servers
 
 
+def read_beside(bench, data, other):
+    """The commands that only read work beside a running etcd."""
+    snapshot = bench.path("beside.db")
+    for words in (["snapshot", "save", "--out", snapshot], ["backups", "--from", snapshot], ["hash"], ["status"], ["members"],
+                  ["keys"], ["compare", other]):
+        done = bench.rescue.run(*words, data)
+        check(done.status == 0, done.describe())
+    done = bench.rescue.run("verify", data, "--json")
+    check(done.json()["error"]["code"] != "in-use", done.describe())
+
+
 def living_cluster_case(bench, version):
     """An etcd that has a leader, or could have one, is left alone."""
     servers = start_cluster(bench, version, 3)
@@ -171,6 +182,7 @@ def living_cluster_case(bench, version):
         check(done.status == BUSY and done.json()["error"]["code"] == "in-use", done.describe())
         check(servers[0].process.poll() is None, "an etcd with a leader was ended")
         servers[0].wait_ready(SECONDS)
+    read_beside(bench, bench.path("m0"), bench.path("m1"))
     just_started(bench, servers[0])
     servers[1].kill()
     done = bench.rescue.run("apply", bench.path("m0"), "--yes", "--no-take-over")
