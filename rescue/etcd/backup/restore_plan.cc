@@ -172,6 +172,23 @@ Result<std::uint64_t> RevisionOf(const Source& source) {
   return bounds.latest;
 }
 
+// Returns the last revision that an object of etcd-backup-restore names, in the store or next to the
+// single snapshot that is restored. Returns 0 for other backups.
+std::uint64_t EndOfSidecarStore(const Source& source) {
+  std::uint64_t end = 0;
+  if (source.store) {
+    for (const StoreObject& object : source.store->objects) {
+      if (!object.is_loose) end = std::max(end, object.name.last);
+    }
+  } else if (ParseObjectName(LastName(source.base_path))) {
+    const auto entries = source.beside->List(ParentPath(source.base_path));
+    for (const DirectoryEntry& entry : entries.value_or(std::vector<DirectoryEntry>())) {
+      if (const auto name = ParseObjectName(entry.name)) end = std::max(end, name->last);
+    }
+  }
+  return end < etcd::kRevisionLimit ? end : 0;
+}
+
 // Clients of the old cluster must not see a revision again that they know with another content.
 void ChooseBump(const Source& source, bool recommend, RestorePlan& restore) {
   etcd::PlanOptions& options = restore.options;
@@ -193,6 +210,27 @@ void ChooseBump(const Source& source, bool recommend, RestorePlan& restore) {
             "would miss changes[; the recommended options are {}]",
             flags));
   options.bump_revision = 0;
+}
+
+// At its next start, etcd-backup-restore deletes a data directory whose revision is below the end of
+// its store, and restores the latest state. A restore to an earlier point is therefore bumped.
+void ChooseBumpForSidecar(const Source& source, bool recommend, RestorePlan& restore) {
+  const std::uint64_t end = EndOfSidecarStore(source);
+  const std::uint64_t revision = end == 0 ? 0 : RevisionOf(source).value_or(end);
+  const bool is_earlier_point = revision < end && (source.options.to_revision || !source.store);
+  etcd::BumpBasis& basis = restore.options.bump_basis;
+  basis.highest_revision = std::max(basis.highest_revision, end);
+  ChooseBump(source, recommend || is_earlier_point, restore);
+  if (!recommend && !restore.added.empty()) {
+    restore.plan.AddLastingWarning(
+        "the revision is bumped, or etcd-backup-restore would restore the latest state again");
+  }
+  if (revision >= end || restore.options.bump() >= end - revision) return;
+  restore.plan.AddLastingWarning(
+      Offer("the store ends at revision {}, above the restored one, so etcd-backup-restore would "
+            "delete this data at its next start and restore the latest state[; use "
+            "<--bump-revision> {} <--mark-compacted> to prevent that]",
+            end, etcd::ChooseRevisionBump(revision, basis)));
 }
 
 void ExplainBackup(const Source& source, const etcd::PlanOptions& options, etcd::Plan& plan) {
@@ -297,7 +335,7 @@ Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* 
     plan.cluster_id = etcd::DeriveClusterId({plan.survivor.id});
     plan.token = restore.options.token;
     RETURN_IF_ERROR(ExplainRestoreLoss(data, old, joined ? &*joined : nullptr, source, restore));
-    ChooseBump(source, recommend, restore);
+    ChooseBumpForSidecar(source, recommend, restore);
     plan.revision_after = source.reached() + restore.options.bump();
   }
   if (options.compact) RETURN_IF_ERROR(PlanCompactedRestore(source, restore));

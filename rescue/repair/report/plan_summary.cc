@@ -47,6 +47,11 @@ void AddChanges(const Outcome& outcome, Lines& lines) {
     const bool replays_writes = plan.tail_entries > 0 || plan.strategy == etcd::Strategy::kRebuild;
     text += fmt::format("; bumps the revision to {}{} and compacts history, so that clients resync",
                         plan.revision_after, replays_writes ? " or more" : "");
+  } else if (const std::uint64_t bump = outcome.options.bump();
+             bump > 0 && (outcome.backup || plan.revision_after > plan.revision_before)) {
+    text += fmt::format(
+        "; bumps the revision by {} {}", bump,
+        plan.lists_again ? "and compacts history, so that clients resync" : "without compacting");
   } else if (plan.compaction) {
     text += "; compacts history, so earlier revisions can no longer be read";
   }

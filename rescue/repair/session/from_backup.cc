@@ -6,6 +6,7 @@
 // was built is inspected and booted in the simulator before anything of the old member moves.
 #include <filesystem>
 
+#include "rescue/advice/causes/names.h"
 #include "rescue/advice/procedures/steps.h"
 #include "rescue/common/base/command.h"
 #include "rescue/common/base/rescue_image.h"
@@ -91,6 +92,8 @@ class FromElsewhere final : public Change {
                     const etcd::Findings* old);
   void ReadBackupKeys(const Request& request, const datadir::Target& target,
                       const etcd::Findings* old);
+  Status NameFromBackup(const datadir::Target& target, Error nameless,
+                        etcd::PlanOptions& member) const;
   Status CheckRoom(Place& place) const;
   std::string PlanText() const;
   // What is said of a survivor, too; and of which kind of node it is.
@@ -212,6 +215,30 @@ void FromElsewhere::ReadBackupKeys(const Request& request, const datadir::Target
   compared_ = moment;
 }
 
+// Completes the name and peer URL that neither the old data nor the node has. A pod keeps both for
+// good, unlike a machine that was replaced, so only a pod's backup is asked. Fails with `nameless`.
+Status FromElsewhere::NameFromBackup(const datadir::Target& target, Error nameless,
+                                     etcd::PlanOptions& member) const {
+  const MemberClues clues = GatherClues(target, member);
+  if (clues.pod.empty() && !backup::FindObjectName(LastName(source_.base_path))) {
+    return Fail(std::move(nameless));
+  }
+  const MemberList members = MembersOfBackup(source_);
+  RETURN_IF_ERROR(source_.files->WasRead());
+  const auto own = FindOwnMember(members, clues);
+  if (own && member.name.empty()) member.name = own->name;
+  if (own && member.peer_urls.empty()) member.peer_urls = own->peer_urls;
+  if (own && !member.name.empty() && !member.peer_urls.empty()) return {};
+  nameless.hint =
+      members.empty()
+          ? Offer("specify this member's name and peer URL[ with <--name> and <--peer-url>]")
+          : Offer(
+                "specify which member this is[ with <--name>, and <--peer-url> for a "
+                "new one]; the backup lists {}",
+                causes::NamesOf(members));
+  return Fail(std::move(nameless));
+}
+
 // The new member is built beside the old one, which goes only when the new one is proven.
 Status FromElsewhere::CheckRoom(Place& place) const {
   const datadir::Target& target = place.target();
@@ -283,7 +310,14 @@ Result<std::string> FromElsewhere::Plan(const Context& context, Place& place, Pl
     return {};
   };
   if (!bump_basis_) bump_basis_ = FindBumpBasis(target, source_.moment.at);
-  RETURN_IF_ERROR(make_plan());
+  Status made = make_plan();
+  const bool is_nameless =
+      !made && (made.error().code == "no-name" || made.error().code == "no-peer-url");
+  if (is_nameless) {
+    RETURN_IF_ERROR(NameFromBackup(target, std::move(made).error(), member));
+    made = make_plan();
+  }
+  RETURN_IF_ERROR(made);
   // What was confirmed was done already: nothing else gives a member these IDs.
   const bool is_done = !change.confirmed_plan.empty() && findings && findings->log &&
                        findings->log->metadata.cluster_id == restore_.plan.cluster_id;
@@ -315,6 +349,12 @@ Result<std::string> FromElsewhere::Plan(const Context& context, Place& place, Pl
         "nothing to do: this backup has already been restored with this cluster token");
   }
   WarnAboutClock(target, source_.moment.at, plan);
+  if (is_nameless) {
+    plan.warnings.push_back(
+        Offer("the member is restored as {} at {}, as the backup lists it[; <--name> and "
+              "<--peer-url> change that]",
+              Printable(member.name), Printable(member.peer_urls.front(), 200)));
+  }
   if (!unreadable_.empty()) {
     plan.warnings.emplace_back(fmt::format(
         "the old data cannot be read, and may be newer than the backup ({}). It is kept; if the "

@@ -1,6 +1,11 @@
 #include "rescue/repair/session/known_members.h"
 
+#include <unistd.h>
+
+#include <climits>
+
 #include "rescue/advice/causes/names.h"
+#include "rescue/advice/node/address.h"
 
 namespace rescue::session {
 namespace {
@@ -38,7 +43,52 @@ std::set<std::string> MemberPeerUrls(const MemberList& members) {
   return urls;
 }
 
+// A member need not have its pod's name, but the host of its peer URL starts with that name.
+bool IsCalled(const raftlog::Member& member, const std::string& name) {
+  const auto is_on_host = [&](const std::string& url) {
+    const std::string host = node::HostOfUrl(url);
+    return host.substr(0, host.find('.')) == name;
+  };
+  return !name.empty() &&
+         (member.name == name || std::ranges::any_of(member.peer_urls, is_on_host));
+}
+
+// Gardener's containers have POD_NAME. The name of a Job's pod does not end in an ordinal.
+std::string StatefulSetPodOfThisProcess() {
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing changes the environment
+  const char* const variable = std::getenv("POD_NAME");
+  const std::string pod = variable == nullptr ? "" : variable;
+  const std::size_t before_digits = pod.find_last_not_of("0123456789");
+  const bool has_ordinal = before_digits != std::string::npos && before_digits + 1 < pod.size() &&
+                           pod[before_digits] == '-';
+  return has_ordinal ? pod : "";
+}
+
 }  // namespace
+
+MemberClues GatherClues(const datadir::Target& target, const etcd::PlanOptions& options) {
+  MemberClues clues{.name = options.name, .peer_urls = options.peer_urls};
+  if (target.node && target.node->layout.pod) clues.pod = target.node->layout.pod->name;
+  if (target.is_copy()) return clues;
+  if (clues.pod.empty()) clues.pod = StatefulSetPodOfThisProcess();
+  char host[HOST_NAME_MAX + 1] = {};
+  if (::gethostname(host, HOST_NAME_MAX) == 0) clues.host = host;
+  return clues;
+}
+
+std::optional<raftlog::Member> FindOwnMember(const MemberList& members, const MemberClues& clues) {
+  const std::string& name = !clues.name.empty() ? clues.name : clues.pod;
+  const bool has_clue = !name.empty() || !clues.peer_urls.empty();
+  for (raftlog::Member member : members) {
+    const std::string& wanted = has_clue ? name : clues.host;
+    const bool has_url =
+        std::ranges::find_first_of(member.peer_urls, clues.peer_urls) != member.peer_urls.end();
+    if (!has_url && !IsCalled(member, wanted)) continue;
+    if (member.name.empty()) member.name = wanted;
+    return member;
+  }
+  return !has_clue && members.size() == 1 ? std::optional(members.front()) : std::nullopt;
+}
 
 MemberList MembersKnownToNode(const report::Inspected& inspected,
                               const std::optional<node::NodeFacts>& node) {

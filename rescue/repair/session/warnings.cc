@@ -19,10 +19,43 @@ std::string UnfinishedMigration(const datadir::Target& target, const etcd::Findi
       kind.procedures.start);
 }
 
+// A snapshotter resumes its watch at the last revision that it has saved. Only a compaction makes it
+// start over with a full snapshot. Returns "" if the options leave no such risk.
+Prose WarnAboutSnapshotter(const Planned& planned) {
+  const etcd::Plan& plan = *planned.plan;
+  if (plan.nothing_to_do() || plan.lists_again) return {};
+  if (planned.options.bump() > 0) {
+    return Offer(
+        "the revision is bumped without a compaction, so watchers do not resync, and later delta "
+        "snapshots cannot be restored: take a full snapshot once etcd runs[, or use "
+        "<--mark-compacted>]");
+  }
+  if (planned.backup || planned.options.bump_revision != 0U || !plan.misleads_clients) return {};
+  return "without a revision bump, this member may reuse revisions that are already backed up, and "
+         "later delta snapshots would mix two histories: take a full snapshot once etcd runs";
+}
+
+// Gardener's sidecar saves the leader's writes, which a member that lags may lack.
+Prose SuggestComparingWithStore(const datadir::Target& target, const Planned& planned) {
+  const etcd::Plan& plan = *planned.plan;
+  const bool may_lag = !plan.removed.empty() || !plan.loss.none();
+  if (target.places.kind->name != "gardener" || planned.backup || !may_lag) return {};
+  return Offer(
+      "Gardener's backups may be newer than this member, so compare them first[: {} "
+      "<--from> STORE]",
+      RescueCommand("backups", target.argument).text());
+}
+
 }  // namespace
 
 void AddNodeWarnings(const datadir::Target& target, Planned& planned) {
   etcd::Plan& plan = *planned.plan;
+  if (const Prose warning = WarnAboutSnapshotter(planned); !warning.empty()) {
+    plan.AddLastingWarning(warning);
+  }
+  if (const Prose suggestion = SuggestComparingWithStore(target, planned); !suggestion.empty()) {
+    plan.warnings.push_back(suggestion);
+  }
   if (auto migration = UnfinishedMigration(target, planned.findings.get()); !migration.empty()) {
     plan.warnings.insert(plan.warnings.begin(), std::move(migration));
   }
