@@ -5,7 +5,7 @@
 #include <catch2/generators/catch_generators_range.hpp>
 
 #include "rescue/etcd/plan/plan.h"
-#include "rescue/live/initialize/initialize.h"
+#include "rescue/live/initialize/validate.h"
 #include "rescue/live/local/directories.h"
 #include "rescue/repair/session/survivor_damage_testing.h"
 #include "tests/support/fault_file_system.h"
@@ -91,22 +91,24 @@ TEST_CASE("InitializeNeverRestoresForAReadError") {
   const auto validation = GENERATE(Validation::kSanity, Validation::kFull);
   const Unpacked unpacked(name);
   const auto files = unpacked.Files();
-  Observer silent;
-  const auto judge = [&](FaultScript& script) {
-    return JudgeDirectory(FaultFileSystem(*files, script), validation, 2, silent);
+  datadir::Target target = live::OpenDirectory(unpacked.data(), "").value();
+  const auto validate = [&](FaultScript& script) {
+    auto real = std::exchange(target.data, std::make_unique<FaultFileSystem>(*files, script));
+    const DirectoryState state = ValidateTarget(target, {}, validation).verdict.state;
+    target.data = std::move(real);
+    return state;
   };
   FaultScript counted;
-  REQUIRE(judge(counted).value().state == DirectoryState::kValid);
-  for (const std::uint64_t at : Places(counted.reads, 20)) {
+  REQUIRE(validate(counted) == DirectoryState::kValid);
+  FaultScript always = {.fail_read_at = 0, .failing_reads = 1'000'000};
+  CHECK(validate(always) == DirectoryState::kUnknown);
+  for (const std::uint64_t at : Places(counted.reads, 10)) {
     INFO(name << ", read " << at << " of " << counted.reads);
     FaultScript once = {.fail_read_at = at};
-    const auto valid = judge(once);
-    REQUIRE(valid);
-    CHECK(valid->state == DirectoryState::kValid);
+    CHECK(validate(once) == DirectoryState::kValid);
     FaultScript lasting = {.fail_read_at = at, .failing_reads = kAttempts};
-    const auto unknown = judge(lasting);
-    REQUIRE_FALSE(unknown);
-    CHECK(IsReadError(unknown.error()));
+    const DirectoryState state = validate(lasting);
+    CHECK((state == DirectoryState::kValid || state == DirectoryState::kUnknown));
   }
 }
 

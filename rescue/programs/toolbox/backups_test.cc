@@ -1,4 +1,4 @@
-// backups, snapshot save, initialize and status of backup objects, as a script sees them.
+// backups, snapshot save and status of backup objects, as a script sees them.
 
 #include <fcntl.h>
 #include <sys/file.h>
@@ -7,8 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "rescue/etcd/backup/store_testing.h"
-#include "rescue/live/initialize/initialize.h"
-#include "rescue/programs/toolbox/run_program_testing.h"
+#include "rescue/programs/toolbox/backups_testing.h"
 #include "rescue/repair/session/open_backups.h"
 #include "tests/support/fixtures.h"
 #include "tests/support/tree_snapshot.h"
@@ -20,27 +19,9 @@ namespace fs = std::filesystem;
 using backup::testing::StoreFolder;
 using nlohmann::json;
 using rescue::testing::Unpacked;
-using testing::Parsed;
+using testing::Ask;
+using testing::Fill;
 using testing::RunProgram;
-
-struct Answer {
-  int status = 0;
-  json document;
-};
-Answer Ask(std::vector<std::string> words) {
-  words.emplace_back("--json");
-  const auto ran = RunProgram(words);
-  return {ran.status, Parsed(ran)};
-}
-
-// Two deltas on a full; ends at revision 61.
-void Fill(StoreFolder& folder) {
-  const auto history = backup::testing::SampleHistory(60);
-  folder.Full(history, 20, 100, /*held=*/22);
-  folder.Delta(history, 21, 40, 101);
-  folder.Delta(history, 41, 61, 102);
-  folder.File("etcd/v2/README.txt", AsBytes("x"));
-}
 
 TEST_CASE("AStoreIsListedWithWhatItHoldsAndWhereItLeads") {
   StoreFolder folder(backup::Compression::kGzip);
@@ -204,240 +185,6 @@ TEST_CASE("WhatIsOnlyInTheLogIsSaidAndNeverHidden") {
   CHECK(refused.status == 7);
   CHECK(refused.document["error"]["code"] == "tail-not-in-snapshot");
   CHECK_FALSE(fs::exists(out + "2"));
-}
-
-std::string StateOf(std::vector<std::string> words, int expected) {
-  words.insert(words.begin(), "initialize");
-  const auto answer = Ask(std::move(words));
-  CHECK(answer.status == expected);
-  return answer.document["initialize"]["etcdbrctl_state"];
-}
-
-TEST_CASE("InitializeGivesEtcdbrctlsVerdicts") {
-  StoreFolder folder;
-  Fill(folder);
-  const std::string from = folder.path().string();
-  {
-    const Unpacked survivor;
-    for (const char* validation : {"sanity", "full"}) {
-      CHECK(StateOf({"--data-dir", survivor.data(), "--validation", validation}, 0) ==
-            "DataDirectoryValid");
-      CHECK(StateOf({"--data-dir", survivor.data(), "--validation", validation, "--from", from},
-                    0) == "DataDirectoryValid");
-    }
-    rescue::testing::WriteFileBytes(survivor.directory.path() / "safe_guard", AsBytes("shoot--a"));
-    CHECK(StateOf({"--data-dir", survivor.data(), "--owner", "shoot--a"}, 0) ==
-          "DataDirectoryValid");
-    CHECK(StateOf({"--data-dir", survivor.data(), "--owner", "shoot--b"}, 7) ==
-          "WrongVolumeMounted");
-    const UniqueFd held(::open(survivor.backend().c_str(), O_RDONLY));
-    REQUIRE(::flock(held.get(), LOCK_EX) == 0);
-    CHECK(StateOf({"--data-dir", survivor.data()}, 7) == "FailToOpenBoltDBError");
-  }
-  const Unpacked survivor;
-  CHECK(StateOf({"--data-dir", survivor.data() + "-not"}, 6) == "DataDirectoryNotExist");
-  // A backup that reaches further than backend and log.
-  auto history = backup::testing::SampleHistory(60);
-  for (int i = 0; i < 3000; ++i) history.Put("more", std::to_string(i));
-  folder.Full(history, history.revision(), 200);
-  CHECK(StateOf({"--data-dir", survivor.data(), "--from", from}, 7) == "RevisionConsistencyError");
-  Bytes backend = rescue::testing::ReadFileBytes(survivor.backend());
-  std::fill(backend.begin(), backend.begin() + 8192, std::byte{0});
-  rescue::testing::WriteFileBytes(survivor.backend(), backend);
-  CHECK(StateOf({"--data-dir", survivor.data()}, 6) == "BoltDBCorrupt");
-  fs::remove(survivor.backend());
-  CHECK(StateOf({"--data-dir", survivor.data()}, 6) == "DataDirectoryCorrupt");
-  fs::remove_all(survivor.data() + "/member/wal");
-  CHECK(StateOf({"--data-dir", survivor.data()}, 6) == "DataDirectoryInvStruct");
-}
-
-// ---- initialize, when it may restore
-
-rescue::testing::Tree TreeOf(const std::string& directory) {
-  return rescue::testing::TreeOf(*RealFileSystem::OpenRoot(directory).value());
-}
-
-struct Initializing {
-  Unpacked survivor;
-  StoreFolder folder;
-  Initializing() { Fill(folder); }
-
-  Answer Do(std::vector<std::string> words) const {
-    words.insert(words.begin(), {"initialize", "--from", folder.path().string()});
-    return Ask(std::move(words));
-  }
-  Answer Do(const std::string& data, std::vector<std::string> words) const {
-    words.insert(words.begin(), {"--data-dir", data});
-    return Do(std::move(words));
-  }
-  void BackupReachesFurther() {
-    auto history = backup::testing::SampleHistory(60);
-    for (int i = 0; i < 3000; ++i) history.Put("more", std::to_string(i));
-    folder.Full(history, history.revision(), 200);
-  }
-  // One page, so that everything else can be read.
-  void DamageAPage() const {
-    Bytes backend = rescue::testing::ReadFileBytes(survivor.backend());
-    std::ranges::fill(std::span(backend).subspan(20480, 4096), std::byte{0xa5});
-    rescue::testing::WriteFileBytes(survivor.backend(), backend);
-  }
-};
-
-TEST_CASE("InitializeLeavesAValidDirectoryAlone") {
-  const Initializing scene;  // the survivor is ahead of the backup
-  const auto before = TreeOf(scene.survivor.data());
-  for (const char* validation : {"sanity", "full"}) {
-    const auto answer = scene.Do(scene.survivor.data(), {"--validation", validation, "--yes"});
-    CHECK(answer.status == 0);
-    CHECK(answer.document["initialize"]["state"] == "valid");
-    CHECK(answer.document["initialize"]["restored"] == false);
-  }
-  CHECK(TreeOf(scene.survivor.data()) == before);
-  CHECK_FALSE(fs::exists(scene.survivor.data() + ".etcd-rescue"));
-}
-
-TEST_CASE("InitializeRestoresADirectoryThatIsDamagedAndOnlyOnce") {
-  const Initializing scene;
-  scene.DamageAPage();
-  const auto before = TreeOf(scene.survivor.data());
-  // Sanity does not look at every page.
-  CHECK(scene.Do(scene.survivor.data(), {}).status == 0);
-  const std::vector<std::string> full = {"--validation", "full"};
-  auto answer = scene.Do(scene.survivor.data(), full);
-  CHECK(answer.status == 6);
-  CHECK(answer.document["error"]["code"] == "initialize-restore");
-  CHECK(answer.document["initialize"]["state"] == "corrupt");
-  CHECK(answer.document["initialize"]["restored"] == false);
-  CHECK(answer.document["initialize"]["plan"]["edits"].size() == 4);
-  CHECK(TreeOf(scene.survivor.data()) == before);
-
-  answer = scene.Do(scene.survivor.data(), {"--validation", "full", "--yes"});
-  REQUIRE(answer.status == 0);
-  CHECK(answer.document["initialize"]["state"] == "corrupt");
-  CHECK(answer.document["initialize"]["restored"] == true);
-  CHECK(answer.document["initialize"]["revision"] == 61);
-  answer = scene.Do(scene.survivor.data(), {"--validation", "full", "--yes"});
-  CHECK(answer.status == 0);
-  CHECK(answer.document["initialize"]["state"] == "valid");
-  CHECK(answer.document["initialize"]["restored"] == false);
-  CHECK(answer.document["initialize"]["backend_revision"] == 61);
-  CHECK(Ask({"undo", "--data-dir", scene.survivor.data(), "--yes"}).status == 0);
-  CHECK(TreeOf(scene.survivor.data()) == before);
-}
-
-TEST_CASE("InitializeAsksForTheNameOfAMemberThatCannotBeRead") {
-  const Initializing scene;
-  fs::remove(scene.survivor.backend());
-  const auto before = TreeOf(scene.survivor.data());
-  for (const bool yes : {false, true}) {
-    std::vector<std::string> words;
-    if (yes) words.emplace_back("--yes");
-    const auto nameless = scene.Do(scene.survivor.data(), words);
-    CHECK(nameless.status == 2);
-    CHECK(nameless.document["error"]["code"] == "no-name");
-    CHECK(TreeOf(scene.survivor.data()) == before);
-  }
-  const auto named = scene.Do(scene.survivor.data(),
-                              {"--name", "cp-0", "--peer-url", "http://10.0.0.1:2380", "--yes"});
-  CHECK(named.status == 0);
-  CHECK(named.document["initialize"]["plan"]["survivor"]["name"] == "cp-0");
-  CHECK(scene.Do(scene.survivor.data(), {"--validation", "full"}).status == 0);
-}
-
-TEST_CASE("InitializeMakesAMissingDirectory") {
-  const Initializing scene;
-  const std::string data = (scene.survivor.directory.path() / "new.etcd").string();
-  const std::vector<std::string> member = {"--name", "cp-0", "--peer-url", "http://10.0.0.1:2380"};
-  CHECK(scene.Do(data, {"--yes"}).document["error"]["code"] == "no-name");
-  CHECK(scene.Do(data, {}).document["error"]["code"] == "no-name");
-  CHECK(scene.Do(data, {"--name", "cp-0"}).document["error"]["code"] == "no-peer-url");
-  const auto said = scene.Do(data, member);
-  CHECK(said.status == 6);
-  CHECK(said.document["error"]["code"] == "initialize-restore");
-  CHECK_FALSE(fs::exists(data));
-  auto words = member;
-  words.emplace_back("--yes");
-  const auto made = scene.Do(data, words);
-  CHECK(made.status == 0);
-  CHECK(made.document["initialize"]["state"] == "missing");
-  CHECK(made.document["initialize"]["restored"] == true);
-  const auto again = scene.Do(data, words);
-  CHECK(again.status == 0);
-  CHECK(again.document["initialize"]["state"] == "valid");
-}
-
-TEST_CASE("InitializeNeverRestoresIntoAWrongVolume") {
-  const Initializing scene;
-  rescue::testing::WriteFileBytes(scene.survivor.directory.path() / "safe_guard",
-                                  AsBytes("shoot--a"));
-  scene.DamageAPage();
-  const auto before = TreeOf(scene.survivor.directory.path().string());
-  const std::vector<std::string> words = {
-      "--validation",         "full", "--owner", "shoot--b", "--name", "cp-0", "--peer-url",
-      "http://10.0.0.1:2380", "--yes"};
-  for (const char* name : {"etcd", "missing"}) {
-    const auto refused = scene.Do((scene.survivor.directory.path() / name).string(), words);
-    CHECK(refused.status == 7);
-    CHECK(refused.document["error"]["code"] == "wrong-volume");
-  }
-  CHECK(TreeOf(scene.survivor.directory.path().string()) == before);
-}
-
-TEST_CASE("InitializeRestoresWhatIsBehindItsBackup") {
-  Initializing scene;
-  const std::string data = (scene.survivor.directory.path() / "new.etcd").string();
-  REQUIRE(
-      scene.Do(data, {"--name", "cp-0", "--peer-url", "http://10.0.0.1:2380", "--yes"}).status ==
-      0);
-  scene.BackupReachesFurther();
-  auto answer = scene.Do(data, {});
-  CHECK(answer.status == 6);
-  CHECK(answer.document["initialize"]["state"] == "behind-backup");
-  const auto reached = answer.document["initialize"]["backup_revision"];
-  answer = scene.Do(data, {"--yes"});
-  CHECK(answer.status == 0);
-  CHECK(answer.document["initialize"]["revision"] == reached);
-  answer = scene.Do(data, {"--yes"});
-  CHECK(answer.status == 0);
-  CHECK(answer.document["initialize"]["restored"] == false);
-}
-
-TEST_CASE("InitializeNeverReplacesASoundMemberByABackupOfAnotherPast") {
-  Initializing scene;
-  scene.BackupReachesFurther();
-  const auto before = TreeOf(scene.survivor.data());
-  for (const std::vector<std::string>& words : {std::vector<std::string>{}, {"--yes"}}) {
-    const auto refused = scene.Do(scene.survivor.data(), words);
-    CHECK(refused.status == 7);
-    CHECK(refused.document["initialize"]["state"] == "behind-backup");
-    CHECK(refused.document["error"]["code"] == "another-past");
-  }
-  CHECK(TreeOf(scene.survivor.data()) == before);
-}
-
-TEST_CASE("InitializeDoesNotAskForMoreThanTheRevisionThatIsWanted") {
-  const Initializing scene;
-  const std::string data = (scene.survivor.directory.path() / "new.etcd").string();
-  const std::vector<std::string> words = {
-      "--to-revision", "50", "--name", "cp-0", "--peer-url", "http://10.0.0.1:2380", "--yes"};
-  CHECK(scene.Do(data, words).document["initialize"]["revision"] == 50);
-  CHECK(scene.Do(data, words).document["initialize"]["state"] == "valid");
-  CHECK(scene.Do(data, {}).document["initialize"]["state"] == "behind-backup");
-}
-
-TEST_CASE("InitializeWithoutABackupSaysSoAndChangesNothing") {
-  const Unpacked survivor;
-  fs::remove_all(survivor.data() + "/member/wal");
-  const auto before = TreeOf(survivor.data());
-  const auto answer = Ask({"initialize", "--data-dir", survivor.data()});
-  CHECK(answer.status == 6);
-  CHECK(answer.document["error"]["code"] == "initialize-restore");
-  CHECK(TreeOf(survivor.data()) == before);
-  CHECK(RunProgram({"initialize", "--data-dir", survivor.data(), "--yes"}).status == 2);
-  // Where the path would be another one for the restore.
-  const auto disk = Ask({"initialize", "--disk", "auto", "--from", "/backups"});
-  CHECK(disk.status == 2);
-  CHECK(disk.document["error"]["code"] == "backup-on-volume");
 }
 
 TEST_CASE("AllOfThemHaveHelpWithExamples") {

@@ -1,5 +1,8 @@
 #include "rescue/live/initialize/initialize.h"
 
+#include <unistd.h>
+
+#include "rescue/programs/toolbox/etcdbrctl_options.h"
 #include "rescue/programs/toolbox/look.h"
 
 namespace rescue::cli {
@@ -7,16 +10,19 @@ namespace {
 
 struct InitializeCommand {
   PlaceWords places;
-  std::string validation = "sanity";
+  EtcdbrctlOptions etcdbrctl;
+  std::string validation;
   std::string owner;
   bool yes = false;
+  // These need a backup, which --storage-provider can name as well as --from.
+  std::vector<const CLI::Option*> need_backup;
 
   void Declare(CLI::App& command) {
     places.Declare(command);
     command
         .add_option("--validation", validation,
-                    "how thoroughly to check the data; sanity (default) checks the structure and "
-                    "the revision, and full also checks every database page and the WAL")
+                    "how thoroughly to check the data; sanity (default) checks the WAL and the "
+                    "revision, and full also checks every database page")
         ->check(CLI::IsMember({"sanity", "full"}));
     command
         .add_option("--owner", owner,
@@ -25,28 +31,49 @@ struct InitializeCommand {
         ->type_name("TEXT");
     places.Add(command, session::Option::kForInitialize);
     Group(command, "Changes");
-    command
-        .add_flag("--yes", yes,
-                  "restore the backup if necessary; if older data replaces the member's "
-                  "data by mistake, run undo")
-        ->needs(command.get_option("--from"));
+    need_backup.push_back(
+        command.add_flag("--yes", yes,
+                         "restore the backup if necessary; if older data replaces the member's "
+                         "data by mistake, run undo"));
     places.Add(command, session::Option::kJournal);
+    for (CLI::Option* const option : command.get_options()) {
+      if (option->remove_needs(command.get_option("--from"))) need_backup.push_back(option);
+    }
+    etcdbrctl.Declare(command, places);
+    command.add_option("--validation-mode", validation, "the same as --validation")
+        ->check(CLI::IsMember({"sanity", "full"}))
+        ->excludes("--validation");
   }
+
   int Run(const Typed&) const {
+    Console(STDERR_FILENO).Lines(etcdbrctl.Notes());
     return ShowFound(places, "initialize", yes, [&](Looking& looking, Found& found) -> Status {
-      ASSIGN_OR_RETURN(const auto request, MakeRequest(places));
+      PlaceWords words = places;
       unattended::InitializeRequest wanted;
-      wanted.validation =
-          validation == "full" ? unattended::Validation::kFull : unattended::Validation::kSanity;
+      const bool is_full = validation.empty() ? etcdbrctl.has_provider() : validation == "full";
+      wanted.validation = is_full ? unattended::Validation::kFull : unattended::Validation::kSanity;
       wanted.owner = owner;
-      wanted.may_restore = yes;
+      wanted.may_write = yes;
+      RETURN_IF_ERROR(etcdbrctl.Translate(words.request.change, wanted));
+      if (words.request.change.backup.from.empty()) RETURN_IF_ERROR(RefuseOptionsForBackup());
+      ASSIGN_OR_RETURN(const auto request, MakeRequest(words));
       unattended::Initialized done;
       Status status = unattended::Initialize(request, wanted, looking.observer, done);
       looking.outcomes.front() = done.validation;
-      // Of an error before the first look there is nothing to say.
+      // There is no verdict after an error that came before the validation had ended.
       if (status || !done.found.reason.empty()) found.TakeAll(done);
       return status;
     });
+  }
+
+  Status RefuseOptionsForBackup() const {
+    for (const CLI::Option* const option : need_backup) {
+      if (option->count() == 0) continue;
+      return Fail(ErrorKind::kUsage, "usage",
+                  fmt::format("{} requires a backup", option->get_name()),
+                  "specify the backup with --from or --storage-provider");
+    }
+    return {};
   }
 };
 
@@ -56,15 +83,16 @@ const Command kInitializeCommand = {
     .name = "initialize",
     .help = "validate a data directory, and restore it from a backup if it is invalid",
     .examples = R"(
-  etcd-rescue initialize --data-dir /var/etcd/data/new.etcd --validation full
-  etcd-rescue initialize --data-dir /var/etcd/data/new.etcd --from /backups/etcd-main \
-    --owner shoot--a --name etcd-main-0 --peer-url https://etcd-main-0:2380 --yes
-Run this from automation before etcd starts. Like `etcdbrctl initialize`, it leaves a valid data
-directory unchanged, restores an invalid one from --from, and refuses to work on the wrong volume.
-A restore works as in `apply`, with verification and an undo journal. Without --yes, the command
-only shows what it would do.
-Exit codes: 0 valid or restored; 6 a restore is needed, but --yes or a backup is missing; 7 refused
-(wrong volume, or in use); 9 an earlier restore was interrupted (run undo). Others are as in apply.)",
+  etcd-rescue initialize /var/etcd/data/new.etcd --from /backups/etcd-main --yes
+  etcd-rescue initialize --data-dir /var/etcd/data/new.etcd --yes \
+    --storage-provider S3 --store-container backups --store-prefix etcd-main
+Run this from automation before etcd starts. Like `etcdbrctl initialize`, whose options it takes, it
+leaves a valid data directory unchanged, restores an invalid one, and refuses to work on the wrong
+volume. It never restores one of several voting members. A restore works as in `apply`, with
+verification and an undo journal. Without --yes, the command only shows what it would do.
+Exit codes: 0 valid, restored, or new; 6 a restore is needed, but --yes or a backup is missing; 7
+refused (wrong volume, in use, or other voters); 9 an earlier restore was interrupted (run undo).
+Others are as in apply.)",
     .declare = Own<InitializeCommand>};
 
 }  // namespace rescue::cli

@@ -7,6 +7,18 @@
 #include "rescue/repair/report/report.h"
 
 namespace rescue::report {
+namespace {
+
+std::string_view DescribeInitialization(const Initialized& done) {
+  if (done.found.state == DirectoryState::kValid) return "nothing";
+  if (done.is_first_start) return "nothing: etcd starts without data, as in a new installation";
+  if (done.repairs) return done.is_applied ? "repaired the WAL" : "repair the WAL";
+  if (done.is_applied) return "restored from the backup";
+  return done.found.restore ? "restore from the backup" : "nothing was done: see the error message";
+}
+
+}  // namespace
+
 std::string_view Name(DirectoryState state) {
   return WordFor(state, {"valid", "wrong-volume", "missing", "bad-structure", "corrupt",
                          "backend-corrupt", "unknown", "behind-backup", "in-use"});
@@ -26,19 +38,23 @@ std::string_view EtcdbrctlName(DirectoryState state) {
 
 nlohmann::json ToJson(const Initialized& done) {
   const DirectoryVerdict& verdict = done.found;
-  nlohmann::json document = {
-      {"state", Name(verdict.state)}, {"etcdbrctl_state", EtcdbrctlName(verdict.state)},
-      {"reason", verdict.reason},     {"restore", verdict.restore},
-      {"restored", done.restored},    {"backup_revision", verdict.backup.revision}};
+  nlohmann::json document = {{"state", Name(verdict.state)},
+                             {"etcdbrctl_state", EtcdbrctlName(verdict.state)},
+                             {"reason", verdict.reason},
+                             {"restore", verdict.restore},
+                             {"restored", done.is_applied && !done.repairs},
+                             {"backup_revision", verdict.backup.revision}};
   if (verdict.survivor) {
     document["backend_revision"] = verdict.survivor->backend;
     document["log_only_writes"] = verdict.survivor->log_only;
   }
-  if (!done.restore) return document;
-  if (done.restore->plan) document["plan"] = PlanJson(*done.restore);
-  if (done.restored) {
-    document["revision"] = done.restore->plan->revision_after;
-    document["journal"] = done.restore->journal_path;
+  if (!verdict.cause.empty()) document["cause"] = verdict.cause;
+  if (!done.change) return document;
+  if (done.repairs) document["repaired"] = done.is_applied;
+  if (done.change->plan) document["plan"] = PlanJson(*done.change);
+  if (done.is_applied) {
+    document["revision"] = done.change->plan->revision_after;
+    document["journal"] = done.change->journal_path;
   }
   return document;
 }
@@ -56,15 +72,15 @@ std::vector<std::string> ToText(const Initialized& done) {
   if (verdict.backup.revision > 0) {
     Row(lines, "compared", "with the {}", Describe(verdict.backup, std::time(nullptr)));
   }
-  Row(lines, done.restored ? "done" : "to do", "{}",
-      verdict.state == DirectoryState::kValid ? "nothing"
-      : done.restored                         ? "restored from the backup"
-      : verdict.restore                       ? "restore from the backup"
-                                              : "nothing was done: see the error message");
-  if (!done.restore || !done.restore->plan) return lines;
+  Row(lines, done.is_applied ? "done" : "to do", "{}", DescribeInitialization(done));
+  if (!done.change || !done.change->plan) return lines;
+  // The answer of apply leaves the loss to the plan, which nobody has seen here.
+  if (const etcd::Plan& plan = *done.change->plan; done.is_applied && !plan.loss.none()) {
+    for (const Prose& lost : plan.lost) Row(lines, "lost", "{}", lost.WithoutOptions());
+  }
   lines.emplace_back();
-  const Command command = done.restored ? Command::kApply : Command::kPlan;
-  for (auto& line : ToText(Answer(command, *done.restore))) lines.push_back(std::move(line));
+  const Command command = done.is_applied ? Command::kApply : Command::kPlan;
+  for (auto& line : ToText(Answer(command, *done.change))) lines.push_back(std::move(line));
   return lines;
 }
 

@@ -30,16 +30,18 @@ struct DirectoryVerdict {
   std::string reason;  // one line
   std::optional<SurvivorRevisions> survivor;
   backup::Moment backup;  // revision 0: none
-  // What to do; etcdbrctl does the same. kValid: nothing. kWrongVolume, kInUse, kUnknown: refuse.
-  bool restore = false;
+  std::string cause;      // the code of the diagnosis that has led to `state`; may be empty
+  bool restore = false;   // the data has to be replaced by the backup
 };
 
 struct Initialized {
-  DirectoryVerdict found;  // before anything was done
-  Outcome validation;      // of the run that only looked
-  // Of the restore, or of the plan for it when it was not agreed to.
-  std::optional<Outcome> restore;
-  bool restored = false;
+  DirectoryVerdict found;       // before anything was done
+  Outcome validation;           // of the run that only looked
+  bool is_first_start = false;  // there is neither data nor a backup
+  bool repairs = false;         // the WAL, because the database has more than the backup
+  // Of the restore or the repair, or of the plan for it when it was not agreed to.
+  std::optional<Outcome> change;
+  bool is_applied = false;
 };
 
 nlohmann::json ToJson(const Initialized& done);
