@@ -216,11 +216,25 @@ TEST_CASE("A point in time ends there, in the middle of a delta or at its end") 
   const Directory directory;
   Wanted wanted;
   wanted.source.to_revision = revision;
+  wanted.member.bump_revision = 0;
   const auto built = Restore(*directory.data, store.path(), wanted);
   INFO((built ? std::string() : built.error().message));
   REQUIRE(built);
   CHECK(built->revision == revision);
   CHECK(RecordsOf(*directory.data) == RecordsUntil(history, revision));
+}
+
+TEST_CASE("A restore that stops before the end of a store is bumped beyond that end") {
+  const History history = SampleHistory(999);
+  StoreFolder store;
+  const std::string full = store.Full(history, 400, 1000);
+  store.Delta(history, 401, 1000, 1010);
+  const Directory directory;
+  Wanted wanted;
+  SECTION("at a revision") { wanted.source.to_revision = 500; }
+  SECTION("at a full snapshot") { wanted.path = full; }
+  REQUIRE(Restore(*directory.data, store.path(), wanted));
+  CHECK(etcd::Inspect(*directory.data).value().backend->compacted > 1000);
 }
 
 TEST_CASE("A bump and its compaction mark are written after the last delta") {

@@ -127,7 +127,7 @@ Status RefuseOtherVoters(const Request& request, const InitializeRequest& wanted
   }
   if (others.empty()) return {};
   return Fail(
-      ErrorKind::kRefused, "other-voters",
+      ErrorKind::kRefused, "initialize-not-alone",
       fmt::format("{}; a restore would start a second cluster beside {}",
                   DescribeFailedValidation(validated.verdict), causes::NamesOf(others)),
       "if the other members have quorum, replace this one with `etcd-rescue rejoin`; "

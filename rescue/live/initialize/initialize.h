@@ -37,7 +37,7 @@ struct InitializeRequest {
 //
 // `done` has what was found, also after an error. Errors: kDataDamaged "initialize-restore" (a change
 // is needed, but there is no backup or no consent); kRefused "wrong-volume", "in-use",
-// "initialize-unknown", "other-voters"; kUsage "backup-on-volume"; and those of session::Run.
+// "initialize-unknown", "initialize-not-alone"; kUsage "backup-on-volume"; and those of session::Run.
 Status Initialize(const Request& request, const InitializeRequest& wanted, Observer& observer,
                   Initialized& done);
 

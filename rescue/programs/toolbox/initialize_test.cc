@@ -284,7 +284,7 @@ TEST_CASE("InitializeLeavesOneOfSeveralVotersAlone") {
   const auto before = TreeOf(scene.survivor.data());
   const auto corrupt = scene.Do(scene.survivor.data(), {"--validation", "full", "--yes"});
   CHECK(corrupt.status == 7);
-  CHECK(corrupt.document["error"]["code"] == "other-voters");
+  CHECK(corrupt.document["error"]["code"] == "initialize-not-alone");
   CHECK(TreeOf(scene.survivor.data()) == before);
 }
 
@@ -293,22 +293,31 @@ fs::path FirstWalSegment(const std::string& data) {
 }
 
 TEST_CASE("InitializePassesNoWalOnWhichEtcdFails") {
-  const Initializing scene;
+  const Initializing scene(/*is_only_member=*/false);
   const std::string validation = GENERATE("sanity", "full");
   const fs::path segment = FirstWalSegment(scene.survivor.data());
   Bytes wal = rescue::testing::ReadFileBytes(segment);
   SECTION("a corrupt record") {
-    std::ranges::fill(std::span(wal).subspan(30'000, 2), std::byte{'X'});
+    std::ranges::fill(std::span(wal).subspan(3000, 16), std::byte{'X'});
   }
-  SECTION("a WAL that ends before the database") { wal.resize(30'000); }
+  SECTION("a WAL that ends before the database") { wal.resize(3000); }
   rescue::testing::WriteFileBytes(segment, wal);
-  const std::vector<std::string> words = {"--validation", validation, "--yes"};
-  const auto answer = scene.Do(scene.survivor.data(), words);
+  auto answer = scene.Do(scene.survivor.data(), {"--validation", validation, "--yes"});
+  CHECK(answer.status == 7);
+  CHECK(answer.document["initialize"]["cause"] == "wal-corrupt");
+}
+
+TEST_CASE("InitializeKeepsAnIntactDatabaseThatIsAheadOfTheBackup") {
+  const Initializing scene(/*is_only_member=*/false);
+  const std::string data = scene.survivor.data();
+  REQUIRE(Ask({"apply", data, "--strategy=restore", "--bump-revision=0", "--yes"}).status == 0);
+  const json revision = scene.Do(data, {}).document["initialize"]["backend_revision"];
+  fs::remove_all(data + "/member/wal");
+  auto answer = scene.Do(data, {"--yes"});
   INFO(answer.document.dump());
   CHECK(answer.status == 0);
-  CHECK(answer.document["initialize"]["cause"] == "wal-corrupt");
-  CHECK(answer.document["initialize"]["repaired"] == true);  // It is ahead of the backup.
-  CHECK(Ask({"verify", scene.survivor.data()}).status == 0);
+  CHECK(answer.document["initialize"]["repaired"] == true);
+  CHECK(scene.Do(data, {}).document["initialize"]["backend_revision"] >= revision);
 }
 
 TEST_CASE("InitializeKeepsAMemberThatEtcdCanStartWithoutItsSnapFiles") {
@@ -418,7 +427,7 @@ TEST_CASE("AnEmptiedMemberIsNamedByItsPodAndItsBackup") {
     const std::string hint = run("apply")["error"]["hint"];
     CHECK(hint.contains(name));
     CHECK_FALSE(hint.contains("kubeadm"));
-    CHECK(run("initialize", {"--name", name})["error"]["code"] == "other-voters");
+    CHECK(run("initialize", {"--name", name})["error"]["code"] == "initialize-not-alone");
     CHECK(run("apply", {"--name", name})["plan"]["survivor"]["name"] == name);
   }
 }
