@@ -44,7 +44,7 @@ std::set<std::string> MemberPeerUrls(const MemberList& members) {
 }
 
 // A member need not have its pod's name, but the host of its peer URL starts with that name.
-bool IsCalled(const raftlog::Member& member, const std::string& name) {
+bool IsNamed(const raftlog::Member& member, const std::string& name) {
   const auto is_on_host = [&](const std::string& url) {
     const std::string host = node::HostOfUrl(url);
     return host.substr(0, host.find('.')) == name;
@@ -83,7 +83,7 @@ std::optional<raftlog::Member> FindOwnMember(const MemberList& members, const Me
     const std::string& wanted = has_clue ? name : clues.host;
     const bool has_url =
         std::ranges::find_first_of(member.peer_urls, clues.peer_urls) != member.peer_urls.end();
-    if (!has_url && !IsCalled(member, wanted)) continue;
+    if (!has_url && !IsNamed(member, wanted)) continue;
     if (member.name.empty()) member.name = wanted;
     return member;
   }
