@@ -116,7 +116,13 @@ def restore_with_gardeners_flags(bench: Any) -> str:
         # The image has public CAs, and none of them has signed the store's certificate.
         status, printed = run_in_pod(bench, ctr, mount_secret(bench, "secret-without-ca", KEY), *command)
         check(status != 0 and "certificate was rejected" in printed, f"without the store's CA: exit {status}: {printed}")
-        check(not os.listdir(volume), f"the refused run left {os.listdir(volume)}")
+        # A prefix without backups is a new installation, but a bucket that does not exist is a mistake.
+        others = [argument for argument in command if not argument.startswith("--store-prefix")]
+        status, printed = run_in_pod(bench, ctr, with_ca, *others, "--store-prefix=shoot--new/etcd-main")
+        check(status == 0, f"an empty prefix: exit {status}: {printed}")
+        status, printed = run_in_pod(bench, ctr, with_ca, *command, "--store-container=missing")
+        check(status != 0 and "NoSuchBucket" in printed, f"a missing bucket: exit {status}: {printed}")
+        check(not os.listdir(volume), f"the runs without a backup left {os.listdir(volume)}")
         for attempt in ("the restore", "the next start"):
             status, printed = run_in_pod(bench, ctr, with_ca, *command)
             check(status == 0, f"{attempt}: exit {status}: {printed}")
