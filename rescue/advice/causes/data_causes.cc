@@ -56,22 +56,9 @@ std::string ListPaths(const std::vector<std::string>& paths) {
   return list;
 }
 
-// Returns a line for the data that lies elsewhere, and for each gap in the search.
-std::vector<std::string> DescribeSearch(const Situation& s) {
-  std::vector<std::string> lines;
-  std::vector<std::string> copies = s.search.copies;
-  for (const OtherCopy& copy : s.copies) {
-    if (copy.is_partial) lines.push_back(copy.data.label + " is only an unfinished restore");
-    std::erase(copies, ParentPath(copy.path));
-  }
-  if (!copies.empty()) lines.push_back("data that may be an old copy is in " + ListPaths(copies));
-  if (!s.search.stopped_at.empty()) {
-    lines.push_back("the search of the disk stopped in " + ListPaths(s.search.stopped_at));
-  }
-  if (s.search.has_found_nothing && !s.search.network_mounts.empty()) {
-    lines.push_back("network mounts were not searched: " + ListPaths(s.search.network_mounts));
-  }
-  return lines;
+// An empty mount point says nothing about the data.
+bool IsProvenEmpty(const Situation& s) {
+  return s.data.state == DataState::kEmpty && s.access.unmounted.empty();
 }
 
 Cause NothingFound(const Situation& s) {
@@ -80,7 +67,6 @@ Cause NothingFound(const Situation& s) {
           .evidence = s.search.missing.empty()
                           ? "searched processes, systemd units, manifests, containers and the disk"
                           : s.search.missing,
-          .details = DescribeSearch(s),
           .note = {{.sentence = s.search.copies.empty() ? "if it is in an unusual place"
                                                         : "to examine a copy",
                     .command = RescueCommand("diagnose", target),
@@ -95,6 +81,44 @@ Cause NothingFound(const Situation& s) {
 
 }  // namespace
 
+std::vector<std::string> DescribeSearch(const Situation& s) {
+  std::vector<std::string> lines;
+  std::vector<std::string> copies = s.search.copies;
+  for (const OtherCopy& copy : s.copies) {
+    if (copy.is_partial) lines.push_back(copy.data.label + " is only an unfinished restore");
+    // A better copy has a cause of its own.
+    if (!copy.is_partial && !(s.better_copy && s.better_copy->copy == &copy)) continue;
+    std::erase(copies, copy.path);
+    std::erase(copies, ParentPath(copy.path));
+  }
+  const auto add = [&](std::string_view text, const std::vector<std::string>& paths) {
+    if (!paths.empty()) lines.push_back(fmt::format("{} {}", text, ListPaths(paths)));
+  };
+  add("other etcd data, which may be an old copy, is in", copies);
+  add("the data of another cluster is in", s.search.other_clusters);
+  if (s.responds() && !s.access.unmounted.empty()) {
+    lines.push_back(s.access.unmounted + " should hold etcd's data, but is not mounted");
+  }
+  add("the search of the disk stopped in", s.search.stopped_at);
+  if (s.search.has_found_nothing) add("network mounts were not searched:", s.search.network_mounts);
+  return lines;
+}
+
+Detected PathUnusable(const Situation& s) {
+  const auto with_cure = [&](std::string summary, const PathProblem& problem) {
+    Cause cause{.summary = std::move(summary), .evidence = problem.text, .steps = problem.cure};
+    cause.steps.push_back(OwnCommand(s, Action::kDiagnose));
+    return cause;
+  };
+  const PathProblem& parent = s.access.closed_parent;
+  if (!parent.text.empty() && !s.responds() && (parent.is_proven || s.Logs("data-unreadable"))) {
+    return with_cure(s.Failing("") + ": it cannot reach or create its data directory.", parent);
+  }
+  if (s.access.missing_wal.text.empty()) return {};
+  return with_cure(fmt::format("The WAL directory of etcd on {} is missing.", s.name),
+                   s.access.missing_wal);
+}
+
 Detected UnfinishedRepair(const Situation& s) {
   if (Detected rejoin = UnfinishedRejoin(s)) return rejoin;
   if (!s.access.unfinished_apply) return {};
@@ -105,7 +129,7 @@ Detected UnfinishedRepair(const Situation& s) {
 }
 
 Detected MemberEmptied(const Situation& s) {
-  if (s.data.state != DataState::kEmpty || IsJoining(s) || NoEtcd(s)) return {};
+  if (!IsProvenEmpty(s) || IsJoining(s) || NoEtcd(s)) return {};
   if (Joined({s.leading, s.split, s.waiting, s.silent}).empty()) return {};
   Cause cause = WithRepair(
       s, {.summary = s.Failing("") + ": its data directory is empty.",
@@ -120,7 +144,7 @@ Detected MemberEmptied(const Situation& s) {
 }
 
 Detected NoData(const Situation& s) {
-  if (s.data.state != DataState::kEmpty || IsJoining(s) || MemberEmptied(s)) return {};
+  if (!IsProvenEmpty(s) || IsJoining(s) || MemberEmptied(s)) return {};
   if (!s.access.sqlite.empty() || NoEtcd(s)) return {};
   if (s.search.has_found_nothing) return NothingFound(s);
   const bool has_asked = s.knows_members() && s.not_asked.empty();
@@ -128,7 +152,6 @@ Detected NoData(const Situation& s) {
       s, {.summary = fmt::format("etcd on {} has no data.", s.name),
           .evidence = fmt::format("the data directory is empty or missing, and no other member {}",
                                   has_asked ? "responds" : "could be asked"),
-          .details = DescribeSearch(s),
           .note = Say("if another member still has its data, recover that member instead")});
 }
 

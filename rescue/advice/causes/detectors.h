@@ -30,6 +30,7 @@ Detected RemovedMemberReturned(const Situation& s);
 Detected UnfinishedRejoin(const Situation& s);  // a part of UnfinishedRepair
 
 // data_causes.cc: the data itself.
+Detected PathUnusable(const Situation& s);  // a part of DataUnreadable
 Detected UnfinishedRepair(const Situation& s);
 Detected MemberEmptied(const Situation& s);
 Detected NoData(const Situation& s);
@@ -42,6 +43,8 @@ Detected StaleLearners(const Situation& s);
 Detected RevivedMembers(const Situation& s);
 Detected CorruptAlarm(const Situation& s);
 Detected QuotaExceeded(const Situation& s);
+// For an empty member: returns a line for the data that lies elsewhere, and for each gap in the search.
+std::vector<std::string> DescribeSearch(const Situation& s);
 
 // history_causes.cc: members that should share one history, and do not.
 Detected ClonedMember(const Situation& s);

@@ -4,6 +4,7 @@
 
 #include "rescue/advice/causes/cures.h"
 #include "rescue/advice/causes/describe.h"
+#include "rescue/advice/causes/detectors.h"
 #include "rescue/advice/causes/table.h"
 #include "rescue/common/base/step_list.h"
 
@@ -98,8 +99,9 @@ MemberReport MakeReport(const Situation& s, const std::vector<Cause>& causes) {
     report.member.client_urls = now.new_client_urls;
     report.is_intact = false;
   }
-  report.is_unreadable =
-      data.state == DataState::kUnknown || (s.search.has_found_nothing && !s.search.is_complete());
+  report.is_unreadable = data.state == DataState::kUnknown ||
+                         (!s.has_data() && !s.access.unmounted.empty()) ||
+                         (s.search.has_found_nothing && !s.search.is_complete());
   if (s.self.member.peer_urls.empty()) report.addresses = s.search.addresses;
   if (s.better_copy && !s.better_copy->copy->put_back.empty()) {
     report.set_aside_writes = s.better_copy->writes;
@@ -166,6 +168,10 @@ Diagnosis Diagnose(const Observations& observations) {
   if (diagnosis.first().Does(Action::kCompare)) {
     std::ranges::stable_partition(diagnosis.causes,
                                   [&](const Cause& cause) { return IsObstacle(situation, cause); });
+  }
+  if (observations.is_empty()) {
+    std::ranges::move(DescribeSearch(situation),
+                      std::back_inserter(diagnosis.causes.front().details));
   }
   const Cause& first = diagnosis.first();
   diagnosis.launch = Launch(situation.commands, first.steps);

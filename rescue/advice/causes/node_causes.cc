@@ -56,6 +56,7 @@ Steps CorrectCertificates(const Situation& s, const CertificateProblem& first) {
 }  // namespace
 
 Detected DataUnreadable(const Situation& s) {
+  if (Detected path = PathUnusable(s)) return path;
   if (!s.access.unreadable.empty()) {
     return Cause{
         .summary = fmt::format("The data directory of etcd on {} is not readable.", s.name),

@@ -136,12 +136,21 @@ struct OtherCopy {
   bool is_outside = false;  // of the data directory
 };
 
+// A problem with the path of one of etcd's directories. There is none if `text` is empty.
+struct PathProblem {
+  std::string text = {};
+  Steps cure = {};
+  bool is_proven = false;  // otherwise it counts only if etcd logs that it has no access
+};
+
 // Obstacles between etcd and its files. Each text is one line, and empty if there is none.
 struct Access {
   std::string unreadable;   // by this program
   bool needs_root = false;  // and the reason is a missing permission
   std::string unusable;     // by the user that etcd runs as
   std::string etcd_user;
+  PathProblem closed_parent;              // of the data directory, for that user
+  PathProblem missing_wal;                // the directory that --wal-dir names
   std::optional<Error> deleted_files;     // under a running etcd; its steps are the cure
   std::optional<Error> unfinished_apply;  // the same for an interrupted apply
   // The marker files of rejoins. They do not tell how far a rejoin has come; the data does.
@@ -160,11 +169,12 @@ struct Access {
   std::optional<std::uint64_t> free_bytes;  // only if they are too few for a new WAL segment
 };
 
-// What the search of the machine has shown. It is filled in only for a member without data.
+// What the inventory of the machine or disk has shown. It is filled in only for an empty member.
 struct MachineSearch {
-  bool has_found_nothing = false;  // not even the place of a data directory is known
-  std::string missing = {};        // why a directory that the node names cannot be seen
-  std::vector<std::string> copies = {};
+  bool has_found_nothing = false;        // not even the place of a data directory is known
+  std::string missing = {};              // why a directory that the node names cannot be seen
+  std::vector<std::string> copies = {};  // data that was set aside, or whose owner is unknown
+  std::vector<std::string> other_clusters = {};
   std::vector<std::string> network_mounts = {};  // these were not searched
   std::vector<std::string> stopped_at = {};      // nor all of these directories
   std::vector<std::string> addresses = {};       // of the machine, which tell its member
@@ -278,6 +288,13 @@ struct Observations {
   Commands commands;
   std::vector<std::string> checked;    // "database", "WAL", "certificates"
   std::vector<std::string> unchecked;  // the same, each with the reason
+
+  // This member has no data, or no key was ever written to it.
+  bool is_empty() const {
+    return data.state == DataState::kEmpty ||
+           (data.state == DataState::kPresent && !data.corruption.any() &&
+            data.summary.revision <= 1 && data.summary.unapplied_writes == 0);
+  }
 };
 
 }  // namespace rescue::causes

@@ -17,7 +17,9 @@ const NodeTexts::value_type kK0sUnit = {"etc/systemd/system/k0scontroller.servic
 Layout LayoutWithoutData(const NodeTexts& files) {
   const testing::Volume machine;
   for (const auto& [path, text] : files) machine.Add(path, text);
-  return SearchForData(*machine.View()).awaited.value();
+  const Inventory inventory = TakeInventory(*machine.View());
+  REQUIRE(inventory.awaited() != nullptr);
+  return *inventory.awaited();
 }
 
 TEST_CASE("ANodeThatIsNotMeantToRunEtcdSaysWhy") {

@@ -52,7 +52,7 @@ struct Layout {
   bool is_mounted = false;  // on another node's volume, which is mounted on this machine
   Supervision supervision;
   Container container;             // that etcd runs in, if Docker or Podman knows it by a name
-  std::optional<EtcdUser> user;    // if its unit or its container names one
+  std::optional<EtcdUser> user;    // if its unit, its container or its volume shows one
   bool is_manifest_moved = false;  // out of kubelet's directory
   // Where the static pod's manifest is now, on the node, if it was moved out of kubelet's directory.
   std::string moved_manifest;
@@ -82,7 +82,7 @@ std::string PlaceOfFlags(const Layout& layout);
 // Finds the data directory of a volume. Where etcd's manifest names another place than the layout's
 // default, the manifest wins (its --data-dir followed through its hostPath volumes). `named` is the
 // operator's choice, a path below the volume's root. Errors: "no-data-directory" (kDataDamaged)
-// lists where it looked; "ambiguous-data-directory" (kRefused) lists the candidates when there is
+// names any other data; "ambiguous-data-directory" (kRefused) lists the candidates when there is
 // more than one and no manifest to tell which.
 Result<Layout> FindLayout(const FileView& volume, std::string_view named = {});
 
@@ -110,18 +110,6 @@ struct Running {
   Variables tls;
   int process = 0;
 };
-
-// What the files of a machine say about the data of its etcds. This is one source of SearchForData
-// (data_search.h), which other code calls instead. Paths as in Layout.
-struct ConfiguredPlaces {
-  std::vector<std::string> named;    // with data, and named by a file
-  std::vector<std::string> usual;    // with data, in the usual place of their kind
-  std::vector<std::string> emptied;  // as in DataSearch, like the remaining fields
-  std::optional<Layout> awaited;
-  std::optional<Error> elsewhere;
-  std::string usual_place;
-};
-ConfiguredPlaces FindConfiguredPlaces(const FileView& root);
 
 // What is known of a directory of a machine; `root` is its root, or shows it in /host.
 Layout LayoutOnMachine(const FileView& root, std::string_view data_directory,

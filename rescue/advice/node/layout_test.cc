@@ -81,7 +81,8 @@ TEST_CASE("A machine without data says where they will be looked for") {
     Volume machine;
     machine.Add(path, text);
     machine.Add("var/lib/k0s/db/state.db");
-    const auto found = SearchForData(*machine.View()).awaited;
+    const Inventory inventory = TakeInventory(*machine.View());
+    const Layout* const found = inventory.awaited();
     REQUIRE(found);
     return std::tuple(found->kind->name, found->data_directory, found->sqlite);
   };
@@ -100,7 +101,7 @@ TEST_CASE("A machine without data says where they will be looked for") {
          Place("kubeadm", "var/lib/etcd", "")));
   Volume nothing;
   nothing.Add("etc/hostname");
-  CHECK_FALSE(SearchForData(*nothing.View()).awaited);
+  CHECK_FALSE(TakeInventory(*nothing.View()).awaited());
 }
 
 TEST_CASE("Finds a kubeadm node by its root or its /var, and a bare data directory") {
@@ -160,7 +161,7 @@ TEST_CASE("Every kind of node is found on its volume and on the running machine"
       const auto found = LayoutOnMachine(*machine.View(), directory);
       CHECK(found.kind->name == kind.name);
       CHECK(found.manifest.empty() == kind.manifest.empty());
-      CHECK(SearchForData(*machine.View()).in_use == std::vector{directory});
+      CHECK(TakeInventory(*machine.View()).in_use() == std::vector{directory});
     }
     if (!kind.places.empty()) continue;
     Volume root;
@@ -250,7 +251,7 @@ TEST_CASE("Each kOps volume of a machine has a state of its own") {
     volume.AddMember(fmt::format("mnt/vol-{}/data/old-token", name));
     volume.Add(fmt::format("mnt/vol-{}/state", name), name + "-token");
   }
-  CHECK(SearchForData(*volume.View()).in_use ==
+  CHECK(TakeInventory(*volume.View()).in_use() ==
         std::vector<std::string>{"/mnt/vol-events/data/events-token",
                                  "/mnt/vol-main/data/main-token"});
 }
@@ -309,14 +310,13 @@ TEST_CASE("A manifest cannot lead out of the volume") {
   }
 }
 
-TEST_CASE("Lists where it looked when there is no data directory") {
+TEST_CASE("Says where it looked when there is no data directory") {
   Volume volume;
   volume.Add("var/lib/etcd/nothing", "x");
   const Error error = volume.FindError();
   CHECK(error.code == "no-data-directory");
   CHECK(error.kind == ErrorKind::kDataDamaged);
-  CHECK(Contains(error, "no member/ in var/lib/etcd, var/lib/etcd-events, "));
-  CHECK(Contains(error, " other usual locations"));
+  CHECK(Contains(error, "no member/ in any of the usual locations"));
   CHECK_FALSE(error.hint.empty());
 }
 

@@ -44,7 +44,7 @@ struct ComposeHost : testing::Volume {
   }
   std::vector<LocalCluster> Clusters() const {
     const auto view = View();
-    return FindLocalClusters(*view, SearchForData(*view).in_use);
+    return FindLocalClusters(*view, TakeInventory(*view).in_use());
   }
 };
 

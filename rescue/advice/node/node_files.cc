@@ -51,11 +51,6 @@ constexpr std::pair<std::string_view, std::span<const Place>> kOtherRoots[] = {
     {"@/etc", kUbuntuBtrfs},         {"@rootfs/etc", kDebianBtrfs},
     {"root/etc", kFedoraBtrfs}};
 
-bool IsDirectory(const FileView& view, std::string_view path) {
-  const auto status = view.Stat(path);
-  return status && status->type == FileType::kDirectory;
-}
-
 // What is there for a path with '*'; one without is given back as it is.
 std::vector<std::string> Matches(const FileView& view, const std::string& pattern) {
   const std::size_t star = pattern.find('*');
@@ -204,6 +199,11 @@ std::vector<std::string> NodeFiles::Names(std::string_view node_path) const {
   if (!path) return names;
   for (const DirectoryEntry& entry : EntriesOf(*view_, *path)) names.push_back(entry.name);
   return names;
+}
+
+bool IsDirectory(const FileView& view, std::string_view path) {
+  const auto status = view.Stat(path);
+  return status && status->type == FileType::kDirectory;
 }
 
 bool HoldsMember(const FileView& view, std::string_view path) {

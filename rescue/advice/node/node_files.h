@@ -8,6 +8,9 @@
 
 namespace rescue::node {
 
+// The directory in which a container sees the root of its node.
+inline constexpr std::string_view kHostRoot = "host";
+
 // What a node mounts over one of its directories: what lies there on the volume below is not what
 // its etcd uses.
 struct NodeMount {
@@ -50,6 +53,7 @@ class NodeFiles {
   }
 
   const FileView& view() const { return *view_; }
+  bool is_machine() const { return above_.has_value(); }
 
  private:
   std::span<const Place> Places() const;
@@ -67,6 +71,16 @@ std::string NormalPath(std::string_view path);
 
 // What follows a directory in a path; nothing for a path outside of it.
 std::optional<std::string_view> After(std::string_view path, std::string_view directory);
+
+// Whether the paths are equal, or one of them is below the other.
+inline bool AreNested(std::string_view a, std::string_view b) { return After(a, b) || After(b, a); }
+
+// Returns a path of a volume for a message.
+inline std::string ShownOnVolume(std::string_view path) {
+  return path.empty() ? "the root directory" : Printable(path);
+}
+
+bool IsDirectory(const FileView& view, std::string_view path);
 
 // None when the directory cannot be listed.
 inline std::vector<DirectoryEntry> EntriesOf(const FileView& view, std::string_view path) {

@@ -210,7 +210,8 @@ TEST_CASE("What does not say where its etcd is, is named") {
     CHECK(layout.unread.front().starts_with(silent.said));
     // Both that are named have data: then it is a question.
     volume.AddMember("data/b");
-    CHECK(SearchForData(*volume.View()).in_use.size() == (silent.said.contains("/data/b") ? 2 : 1));
+    CHECK(TakeInventory(*volume.View()).in_use().size() ==
+          (silent.said.contains("/data/b") ? 2 : 1));
   }
 }
 

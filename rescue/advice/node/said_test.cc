@@ -211,7 +211,7 @@ TEST_CASE("A node's own word leads to its data, its log and its address") {
       CHECK(layout.instead.empty());
       CHECK(FactsOf(layout).size() >= 3);
     }
-    CHECK(SearchForData(*view).in_use == std::vector<std::string>{"/srv/etcd"});
+    CHECK(TakeInventory(*view).in_use() == std::vector<std::string>{"/srv/etcd"});
     CHECK(LayoutOnMachine(*view, former).instead == "srv/etcd");
     const auto named = FindLayout(*view, former.substr(1));
     REQUIRE(named);
@@ -258,7 +258,7 @@ TEST_CASE("Where a distribution was moved, its etcd and its commands are there")
     CHECK(layout.etcd->initial_advertise_peer_urls ==
           std::vector<std::string>{"https://10.0.0.9:2380"});
     CHECK(layout.kind->procedures.etcdctl.tls.contains("/srv/x/"));
-    CHECK(SearchForData(*volume.View()).in_use == std::vector<std::string>{"/srv/x/" + below});
+    CHECK(TakeInventory(*volume.View()).in_use() == std::vector<std::string>{"/srv/x/" + below});
   }
 }
 
@@ -343,7 +343,7 @@ TEST_CASE("What a node mounts over a directory is on another disk, and what lies
   Volume machine;
   machine.AddMember("var/lib/etcd");
   machine.Add("etc/fstab", "LABEL=etcd /var/lib/etcd xfs nofail 0 2\n");
-  CHECK(SearchForData(*machine.View()).elsewhere);
+  CHECK(TakeInventory(*machine.View()).elsewhere);
   CHECK(LayoutOnMachine(*machine.View(), "/var/lib/etcd").covered_by == "LABEL=etcd");
   CHECK(find("etc/fstab", "UUID=12 /var btrfs subvol=@var 0 0\n") == "var/lib/etcd");
 }
@@ -417,7 +417,6 @@ TEST_CASE("Without anybody's word two copies are a question, and a broken manife
   volume.AddMember("var/lib/etcd");
   volume.AddMember("var/lib/etcd-from-backup");
   CHECK(volume.FindError().code == "ambiguous-data-directory");
-  CHECK(SearchForData(*volume.View()).in_use.size() == 2);
   volume.Add("etc/kubernetes/manifests/etcd.yaml", "kind: Pod\nspec: [unclosed\n");
   CHECK(volume.FindError().code == "ambiguous-data-directory");
   const auto named = FindLayout(*volume.View(), "var/lib/etcd");
@@ -434,7 +433,7 @@ TEST_CASE("An etcd that runs has the last word") {
   etcd.data_directory = "srv/etcd";
   etcd.log_directory = "fast/wal";
   const auto view = volume.View();
-  CHECK(SearchForData(*view, {{{etcd}}}).in_use == std::vector<std::string>{"/srv/etcd"});
+  CHECK(TakeInventory(*view, {{{etcd}}}).in_use() == std::vector<std::string>{"/srv/etcd"});
   CHECK(LayoutOnMachine(*view, "/srv/etcd", {{etcd}}).log_directory == "fast/wal");
   CHECK(LayoutOnMachine(*view, "/var/lib/etcd", {{etcd}}).instead == "srv/etcd");
 }

@@ -2,12 +2,19 @@
 // view. Private to this library.
 #pragma once
 
-#include "rescue/advice/node/layout.h"
+#include "rescue/advice/node/inventory.h"
 
 namespace rescue::node {
 
-// Returns whether a name in the path is one that people or programs give to a copy.
-bool IsNamedLikeCopy(std::string_view path);
+// The one rule for what a copy is. Returns the entry for data that nothing names: it is set aside or
+// unknown. `own` is the data directory from which it is seen, if there is one.
+DataDirectory JudgeUnconfigured(std::string_view path, std::optional<std::string_view> own = {});
+
+// Whether etcd may be using `path`, because only a default suggests that it uses `entry` beside it.
+bool MayBeUsedInstead(std::string_view path, const DataDirectory& entry);
+
+// Returns the user of etcd's pod, if the directory is on a volume of Gardener that shows it.
+std::optional<EtcdUser> FindVolumeUser(const FileView& view, std::string_view data_directory);
 
 // A program with a built-in etcd keeps it in its state directory, /var/lib/UNIT. Returns that systemd
 // unit, or an empty string.

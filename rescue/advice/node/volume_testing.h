@@ -4,7 +4,7 @@
 #include <catch2/catch_test_macros.hpp>
 #include <filesystem>
 
-#include "rescue/advice/node/data_search.h"
+#include "rescue/advice/node/inventory.h"
 #include "rescue/advice/node/layout.h"
 #include "rescue/advice/node/manifest_fixture.h"
 #include "rescue/common/base/linked_files.h"

@@ -1,12 +1,14 @@
 #include "rescue/live/local/directories.h"
 
+#include <dirent.h>
+#include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <filesystem>
 
 #include "rescue/common/base/linked_files.h"
 #include "rescue/common/base/watched_view.h"
-#include "rescue/live/local/disk_scan.h"
 #include "rescue/live/local/remote_mounts.h"
 #include "rescue/live/local/running_etcds.h"
 #include "rescue/live/local/unlinked_files.h"
@@ -15,24 +17,66 @@
 namespace rescue::live {
 namespace {
 
-// A container has the node's root in /host, and its own files are of no interest.
-node::DiskScan ScanOnce() {
-  static const node::DiskScan kScan =
-      ScanForData(MachineFiles()->Stat("host/var/lib") ? "/host" : "", host::RemoteMountPoints());
-  return kScan;
+// The machine as the scan needs it: a listing has only the subdirectories, is bounded, and is not
+// remembered.
+class DirectoryTree final : public FileView {
+ public:
+  Result<std::unique_ptr<ReadableFile>> Open(std::string_view path) const override {
+    return files_->Open(path);
+  }
+  Result<FileStatus> Stat(std::string_view path) const override { return files_->Stat(path); }
+  Result<std::vector<DirectoryEntry>> List(std::string_view below_root) const override {
+    constexpr std::size_t kMaxEntries = 100'000;
+    const std::string path = fmt::format("/{}", below_root);
+    const std::unique_ptr<DIR, int (*)(DIR*)> stream(::opendir(path.c_str()), ::closedir);
+    if (!stream) return FailErrno("list", path, errno);
+    const int fd = ::dirfd(stream.get());
+    std::vector<DirectoryEntry> entries;
+    struct stat status{};
+    // On most file systems, two links mean that there is no subdirectory. Others always report one.
+    if (::fstat(fd, &status) == 0 && status.st_nlink == 2) return entries;
+    for (std::size_t count = 0; count < kMaxEntries; ++count) {
+      errno = 0;
+      // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread has this stream
+      const dirent* const entry = ::readdir(stream.get());
+      if (entry == nullptr && errno != 0) return FailErrno("list", path, errno);
+      if (entry == nullptr) return entries;
+      const bool is_directory = entry->d_type == DT_DIR ||
+                                (entry->d_type == DT_UNKNOWN &&
+                                 ::fstatat(fd, entry->d_name, &status, AT_SYMLINK_NOFOLLOW) == 0 &&
+                                 S_ISDIR(status.st_mode));
+      if (is_directory) entries.push_back({entry->d_name, FileType::kDirectory});
+    }
+    return FailErrno("list", path, EFBIG);
+  }
+
+ private:
+  std::unique_ptr<FileView> files_ = MachineFiles();
+};
+
+node::ScanResult ScanMachine(std::chrono::milliseconds time) {
+  const DirectoryTree tree;
+  // A container has the node's root in /host, and its own files are of no interest.
+  const std::string top(tree.Stat("host/var/lib") ? node::kHostRoot : "");
+  node::ScanLimits limits{.time = time};
+  for (const std::string& path : host::RemoteMountPoints()) {
+    limits.network_mounts.insert(path.substr(1));
+  }
+  return node::ScanForData(node::NodeFiles(tree, node::KindOf("kubeadm"), top), top, limits);
 }
 
-// The node's files may name a directory by a link.
-std::vector<std::string> WithoutAliases(std::vector<std::string> directories) {
-  std::vector<std::string> distinct;
-  for (std::string& directory : directories) {
-    const auto is_same = [&](const std::string& other) {
-      std::error_code error;
-      return std::filesystem::equivalent(directory, other, error);
-    };
-    if (std::ranges::none_of(distinct, is_same)) distinct.push_back(std::move(directory));
-  }
-  return distinct;
+// A link or a bind mount shows the same directory twice. The entry that is in use stays.
+void DropAliases(std::vector<node::DataDirectory>& entries) {
+  using node::Role;
+  std::ranges::stable_partition(entries, [](auto& entry) { return entry.role == Role::kInUse; });
+  std::set<std::pair<dev_t, ino_t>> seen;
+  std::erase_if(entries, [&](const node::DataDirectory& entry) {
+    const bool has_data =
+        entry.role == Role::kInUse || entry.role == Role::kSetAside || entry.role == Role::kUnknown;
+    struct stat status{};
+    return has_data && ::stat(entry.path().c_str(), &status) == 0 &&
+           !seen.emplace(status.st_dev, status.st_ino).second;
+  });
 }
 
 }  // namespace
@@ -57,21 +101,26 @@ datadir::Target DescribeMissingDirectory(const std::string& data_directory) {
   layout = node::LayoutOnMachine(*MachineFiles(),
                                  std::filesystem::absolute(data_directory, error).string());
   target.places.kind = &datadir::KindOnMachine(layout, *layout.kind);
+  target.other_directories = node::TakeInventory(*MachineFiles(), {node::RunningEtcds()}).in_use();
+  std::erase(target.other_directories, "/" + layout.data_directory);
   return target;
 }
 
-Result<node::DataSearch> SearchMachine() {
+Result<node::Inventory> SearchMachine(const ScanRequest& scan) {
+  const auto scan_once = [&] {
+    static const node::ScanResult kScan = ScanMachine(scan.time);
+    return kScan;
+  };
   const auto files = MachineFiles();
   const WatchedView watched(*files);
   const std::vector<node::Running> running = node::RunningEtcds();
-  node::DataSearch search =
-      node::SearchForData(watched, {running, node::FindLockedDirectories(), ScanOnce});
-  search.in_use = WithoutAliases(std::move(search.in_use));
+  node::Inventory search = node::TakeInventory(
+      watched, {running, node::FindLockedDirectories(), scan_once, scan.is_forced});
+  DropAliases(search.entries);
   const Status read = watched.WasRead();
   const bool was_denied = (!read && read.error().code == "permission") ||
                           (search.scan.lacks_permission && ::geteuid() != 0);
   if (!was_denied || !search.with_data().empty()) return search;
-  // Whoever forgot sudo has lost nothing.
   return Fail(ErrorKind::kUsage, "permission",
               "cannot search for etcd's data directory: permission denied for some of the possible "
               "locations",

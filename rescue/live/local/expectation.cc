@@ -1,6 +1,5 @@
 #include "rescue/live/local/expectation.h"
 
-#include <filesystem>
 #include <thread>
 
 #include "rescue/common/base/linked_files.h"
@@ -9,6 +8,8 @@
 #include "rescue/live/local/directories.h"
 #include "rescue/live/local/process_state.h"
 #include "rescue/live/local/run_program.h"
+#include "rescue/live/local/running_etcds.h"
+#include "rescue/repair/datadir/rejoin_marker.h"
 
 namespace rescue::live {
 namespace {
@@ -70,24 +71,58 @@ Status CheckDirectory(Expectation expectation, const std::string& directory, boo
       "move that directory to a name that ends with .old");
 }
 
-// The etcd of an application's pod is not the node's own.
-Result<std::vector<std::string>> FindOwnDirectories() {
-  ASSIGN_OR_RETURN(const node::DataSearch search, SearchMachine());
-  std::vector<std::string> directories = search.All();
+// What an expectation covers.
+struct Scope {
+  std::vector<std::string> directories;  // besides the one that was named
+  std::vector<std::string> unused;       // data that no etcd reads
+  std::string gap;                       // why a directory may be missing
+};
+
+Result<Scope> ScopeOfMachine(Expectation expectation, std::chrono::seconds patience) {
+  ASSIGN_OR_RETURN(const node::Inventory inventory,
+                   SearchMachine({expectation != Expectation::kStopped, patience}));
+  Scope scope{inventory.All(), inventory.UnusedData(), inventory.FindGap()};
   const auto root = MachineFiles();
-  std::erase_if(directories, [&](const std::string& directory) {
+  // The etcd of an application's pod is not the node's own.
+  std::erase_if(scope.directories, [&](const std::string& directory) {
     return node::PodOfDirectory(*root, directory.substr(1)).has_value();
   });
-  return directories;
+  return scope;
 }
 
-Status Check(Expectation expectation, const std::string& directory) {
-  if (!directory.empty()) return CheckDirectory(expectation, directory, /*is_named=*/true);
-  ASSIGN_OR_RETURN(const auto directories, FindOwnDirectories());
-  for (const std::string& own : directories) {
-    RETURN_IF_ERROR(CheckDirectory(expectation, own, /*is_named=*/false));
+// The operator may have named a directory above or below the one that etcd uses, or a former one.
+Scope ScopeOfDirectory(Expectation expectation, const std::string& directory) {
+  const datadir::Target named = DescribeMissingDirectory(directory);
+  const std::string path = datadir::RealPathOf(named);
+  const auto root = MachineFiles();
+  node::Inventory inventory =
+      node::TakeInventory(*root, {node::RunningEtcds(), node::FindLockedDirectories()});
+  std::erase_if(inventory.entries, [&](const node::DataDirectory& entry) {
+    // Whether etcd runs can be seen without its storage.
+    if (entry.role == node::Role::kNotMounted && expectation == Expectation::kStopped) return true;
+    return !node::AreNested(entry.path(), path) &&
+           !node::AreNested(entry.layout.data_directory, named.node->layout.data_directory);
+  });
+  Scope scope{inventory.All(), {}, inventory.FindGap()};
+  const std::string& instead = named.node->layout.instead;
+  if (!instead.empty()) scope.directories.push_back("/" + instead);
+  for (const node::DataDirectory& near : node::FindDataAround(*root, path.substr(1))) {
+    const bool is_live_below = near.role == node::Role::kUnknown && node::After(near.path(), path);
+    (is_live_below ? scope.directories : scope.unused).push_back(near.path());
   }
-  return {};
+  return scope;
+}
+
+Result<Scope> Check(Expectation expectation, const std::string& directory,
+                    std::chrono::seconds patience) {
+  ASSIGN_OR_RETURN(Scope scope, directory.empty() ? ScopeOfMachine(expectation, patience)
+                                                  : ScopeOfDirectory(expectation, directory));
+  for (const std::string& other : scope.directories) {
+    RETURN_IF_ERROR(CheckDirectory(expectation, other, /*is_named=*/false));
+  }
+  if (!directory.empty())
+    RETURN_IF_ERROR(CheckDirectory(expectation, directory, /*is_named=*/true));
+  return scope;
 }
 
 }  // namespace
@@ -95,20 +130,25 @@ Status Check(Expectation expectation, const std::string& directory) {
 Result<std::string> ConfirmExpectation(Expectation expectation, const std::string& directory,
                                        std::chrono::seconds patience) {
   const auto deadline = std::chrono::steady_clock::now() + patience;
+  Result<Scope> scope;
   // Only a running etcd may change by itself.
-  for (Status stopped; !(stopped = Check(Expectation::kStopped, directory));) {
-    const bool may_change = stopped.error().code == "not-as-expected";
-    if (!may_change || std::chrono::steady_clock::now() > deadline) return Fail(stopped.error());
+  while (!(scope = Check(Expectation::kStopped, directory, patience))) {
+    const bool may_change = scope.error().code == "not-as-expected";
+    if (!may_change || std::chrono::steady_clock::now() > deadline) return Fail(scope.error());
     std::this_thread::sleep_for(kBetweenLooks);
   }
+  if (expectation != Expectation::kStopped) scope = Check(expectation, directory, patience);
+  if (!scope) return Fail(scope.error());
+  if (!scope->gap.empty()) {
+    return NotAsExpected(
+        "cannot confirm the state of etcd: " + scope->gap,
+        directory.empty() ? "correct that or specify etcd's data directory" : "correct that");
+  }
   if (expectation == Expectation::kStopped) return "Confirmed: etcd is stopped.";
-  RETURN_IF_ERROR(Check(expectation, directory));
-  const auto search = directory.empty() ? SearchMachine() : node::DataSearch();
-  const bool has_gap = search && !search->scan.stopped_at.empty();
-  return "Confirmed: etcd is stopped, and has no data." +
-         (has_gap ? " The search for other data stopped in " +
-                        Printable(search->scan.stopped_at.front(), 200) + "."
-                  : "");
+  std::string text = "Confirmed: etcd is stopped, and has no data.";
+  if (scope->unused.empty()) return text;
+  return fmt::format("{} Data that it does not use is in {}.", text,
+                     Printable(fmt::to_string(fmt::join(scope->unused, ", ")), 400));
 }
 
 }  // namespace rescue::live

@@ -7,8 +7,8 @@
 namespace rescue::live {
 
 // Examines `directory`, or without one the whole machine, and waits up to `patience` for an etcd that
-// is about to exit. Returns the confirmation as a sentence. Errors: kOther "not-as-expected"; those of
-// SearchMachine and OpenDirectory.
+// is about to exit. Returns the confirmation as a sentence. Errors: kOther "not-as-expected", also
+// if the inventory is incomplete; those of SearchMachine and OpenDirectory.
 Result<std::string> ConfirmExpectation(Expectation expectation, const std::string& directory,
                                        std::chrono::seconds patience);
 

@@ -14,6 +14,7 @@
 #include "rescue/live/local/rejoin_site.h"
 #include "rescue/live/local/tls_files.h"
 #include "rescue/live/network/sockets.h"
+#include "rescue/repair/datadir/rejoin_marker.h"
 #include "rescue/repair/observe/member_data.h"
 #include "rescue/repair/observe/observe.h"
 
@@ -43,14 +44,24 @@ bool HasTimeout(const MemberSurvey& survey) {
   });
 }
 
-causes::MachineSearch DescribeSearch(const datadir::Target& target) {
-  const node::DataSearch search = SearchMachine().value_or(node::DataSearch());
-  return {.has_found_nothing = target.name.empty(),
-          .missing = search.elsewhere && target.name.empty() ? search.elsewhere->message : "",
-          .copies = search.copies,
-          .network_mounts = search.scan.network_mounts,
-          .stopped_at = search.scan.stopped_at,
-          .addresses = host::OwnAddresses()};
+// Adds what the inventory shows for a member that has no data, or no keys.
+void AddInventory(const datadir::Target& target, causes::Observations& seen) {
+  const node::Inventory inventory = SearchMachine({.is_forced = true}).value_or(node::Inventory());
+  causes::MachineSearch& search = seen.search;
+  for (const std::string& path : inventory.UnusedData()) {
+    const bool is_known = path == datadir::RealPathOf(target) ||
+                          compat::Contains(search.copies, path) ||
+                          compat::Contains(search.other_clusters, path);
+    if (!is_known) search.copies.push_back(path);
+  }
+  for (const auto& path : inventory.scan.network_mounts)
+    search.network_mounts.push_back("/" + path);
+  for (const auto& path : inventory.scan.stopped_at) search.stopped_at.push_back("/" + path);
+  search.addresses = host::OwnAddresses();
+  if (!target.name.empty()) return;
+  search.has_found_nothing = true;
+  if (!inventory.faults.empty()) search.missing = inventory.FindGap();
+  if (inventory.elsewhere) search.missing = inventory.elsewhere->message;
 }
 
 }  // namespace
@@ -158,10 +169,12 @@ void NodeSource::PrepareChoice(Observation& observation) {
   CompareWithClusters(survey_, observation);
   const bool has_leader =
       compat::Contains(seen.others, Reach::kHasLeader, &causes::MemberState::reach);
-  if (seen.data.state == causes::DataState::kEmpty) {
-    AskRevisionOfSmallCluster(target, survey_, seen);
-    const bool is_of_node = target.node && !target.is_copy();
-    if (target.name.empty() || (is_of_node && !has_leader)) seen.search = DescribeSearch(target);
+  const bool has_no_data = seen.data.state == causes::DataState::kEmpty;
+  if (has_no_data) AskRevisionOfSmallCluster(target, survey_, seen);
+  // A member without data gets that of a leader, so other data does not matter to it.
+  const bool needs_data = has_no_data ? !has_leader : seen.is_empty();
+  if (target.name.empty() || (target.node && !target.is_copy() && needs_data)) {
+    AddInventory(target, seen);
   }
   if (has_leader && !target.name.empty()) {
     seen.site = ObserveRejoinSite(target, survey_.self.peer_urls);

@@ -18,12 +18,15 @@ Result<observe::Observed> ObserveWithoutData(const std::string& directory, const
                                              observe::LiveSource& source) {
   std::error_code ignored;
   const bool is_missing = IsNotFound(error) && !std::filesystem::exists(directory, ignored);
-  if (!is_missing && !IsReadError(error) && error.code != "deleted-files") return Fail(error);
+  const bool is_a_cause =
+      IsReadError(error) || error.code == "deleted-files" || error.code == "log-not-on-volume";
+  if (!is_missing && !is_a_cause) return Fail(error);
   datadir::Target target = DescribeMissingDirectory(directory);
   const node::Layout& layout = target.node->layout;
   const bool is_of_node = layout.etcd || layout.pod || !layout.sqlite.empty() ||
                           !layout.covered_by.empty() || !layout.without_etcd.empty() ||
-                          directory == FindMissingDirectory() || !options.access.endpoints.empty();
+                          !layout.faults.empty() || directory == FindMissingDirectory() ||
+                          !options.access.endpoints.empty();
   if (is_missing && !is_of_node) return Fail(error);
   target.access = options.access;
   if (!is_of_node) target.node.reset();
@@ -33,9 +36,10 @@ Result<observe::Observed> ObserveWithoutData(const std::string& directory, const
 // A target without a name stands for the whole machine.
 Result<observe::Observed> ObserveWithoutDirectory(const observe::Options& options,
                                                   observe::LiveSource& source) {
-  ASSIGN_OR_RETURN(const node::DataSearch search, SearchMachine());
+  ASSIGN_OR_RETURN(const node::Inventory search, SearchMachine());
   datadir::Target target;
   target.argument = search.usual_place.empty() ? "DIR" : ShellWord(search.usual_place);
+  if (!search.faults.empty()) target.node.emplace().layout.faults = search.faults;
   target.access = options.access;
   return observe::ObserveUnreadable(
       target, {ErrorKind::kDataDamaged, "no-data-directory", "no data directory was found", {}},

@@ -19,7 +19,7 @@ Result<observe::Observed> ObserveDirectory(const std::string& directory, const s
                                            const observe::Options& options,
                                            observe::LiveSource& source);
 
-// Observes DataSearch::MissingDirectory(), if there is one.
+// Observes Inventory::MissingDirectory(), if there is one.
 std::optional<observe::Observed> ObserveMissingDirectory();
 
 }  // namespace rescue::live

@@ -17,6 +17,7 @@
 #include "rescue/live/network/message.h"
 #include "rescue/live/network/sockets.h"
 #include "rescue/repair/datadir/rejoin_marker.h"
+#include "rescue/repair/observe/node_state.h"
 
 namespace rescue::live {
 namespace {
@@ -92,15 +93,9 @@ std::optional<RejoinObstacle> FindUnwritable(const datadir::Target& target) {
                                                  : fmt::format("chown -R {}:{} {}", user->uid,
                                                                user->gid, ShellWord(path))}}};
   }
-  // A container reaches the directory through a mount, and not through its parents.
-  if (!SharesNetworkWithEtcd(target) || !target.manifest()->mounts.empty()) return std::nullopt;
-  for (std::string path = ParentPath(datadir::RealPathOf(target)); !path.empty();
-       path = ParentPath(path)) {
-    const auto status = StatusOfPath(path);
-    if (!status || MayUse(*user, *status, S_IXOTH)) continue;
-    return RejoinObstacle{describe(path, *status), {{.command = "chmod a+x " + ShellWord(path)}}};
-  }
-  return std::nullopt;
+  causes::PathProblem parent = observe::FindClosedParent(target, *user);
+  if (!parent.is_proven) return std::nullopt;
+  return RejoinObstacle{std::move(parent.text), std::move(parent.cure)};
 }
 
 std::optional<RejoinObstacle> FindUnchangeable(const std::string& path) {

@@ -3,7 +3,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "rescue/advice/node/data_search.h"
+#include "rescue/advice/node/inventory.h"
 #include "rescue/common/base/holders.h"
 #include "rescue/common/base/linked_files.h"
 #include "rescue/common/base/mount_table.h"
@@ -258,7 +258,7 @@ std::vector<LocalCluster> FindClusters(const std::vector<std::string>& directori
 LocalCluster FindLocalCluster(const std::string& directory) {
   const auto files = MachineFiles();
   const std::vector<Running> running = RunningEtcds();
-  std::vector<std::string> directories = SearchForData(*files, {running}).in_use;
+  std::vector<std::string> directories = TakeInventory(*files, {running}).in_use();
   // The node may know the directory by another path.
   std::error_code error;
   const auto known = std::ranges::find_if(

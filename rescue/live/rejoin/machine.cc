@@ -21,13 +21,13 @@ namespace {
 namespace fs = std::filesystem;
 
 Result<std::string> FindDirectory() {
-  ASSIGN_OR_RETURN(const node::DataSearch search, live::SearchMachine());
-  if (search.in_use.size() == 1) return search.in_use.front();
+  ASSIGN_OR_RETURN(const node::Inventory search, live::SearchMachine());
+  if (search.in_use().size() == 1) return search.in_use().front();
   if (!search.with_data().empty()) {
     return Fail(ErrorKind::kUsage, "no-target",
                 fmt::format("rejoin: this machine has {}: {}",
-                            search.in_use.empty() ? "data that no known etcd uses"
-                                                  : "several data directories",
+                            search.in_use().empty() ? "data that no known etcd uses"
+                                                    : "several data directories",
                             fmt::join(search.with_data(), ", ")),
                 "specify one of the data directories: etcd-rescue rejoin DIR");
   }

@@ -151,7 +151,7 @@ struct CheckCommand {
     }
     here.disks.clear();
     here.secrets.clear();
-    const auto search = here.directories.empty() ? live::SearchMachine() : node::DataSearch();
+    const auto search = here.directories.empty() ? live::SearchMachine() : node::Inventory();
     if (search && (search->with_data().size() == 1 || !search->MissingDirectory().empty())) {
       here.directories = {search->All().front()};
     }

@@ -142,6 +142,8 @@ TEST_CASE("DiagnoseConfirmsOnlyWhatHasHappened") {
     return RunProgram({"diagnose", one.data(), "--expect", state, "--json"});
   };
   CHECK(expect("stopped").status == 0);
+  const std::string above = fs::path(one.data()).parent_path();
+  CHECK(RunProgram({"diagnose", above, "--expect", "no-data"}).status != 0);
   CHECK(Parsed(expect("no-data"))["error"]["code"] == "not-as-expected");
   fs::remove_all(one.data() + "/member");
   CHECK(expect("no-data").status == 0);

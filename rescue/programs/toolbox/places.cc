@@ -52,7 +52,7 @@ std::unexpected<Error> NoTarget(std::string message, std::string_view hint) {
 }
 
 // Returns the command that restores a backup to where this machine's etcd will read it.
-std::string PlanBackup(const node::DataSearch& search, const std::string& from) {
+std::string PlanBackup(const node::Inventory& search, const std::string& from) {
   std::string directory = search.MissingDirectory();
   if (directory.empty()) directory = search.usual_place;
   if (search.with_data().size() == 1) directory = search.with_data().front();
@@ -69,7 +69,7 @@ std::string PlanFromFile(const PlaceWords& words, const std::string& file) {
   }
   std::string command =
       target.empty() && words.disks.empty()
-          ? PlanBackup(live::SearchMachine().value_or(node::DataSearch()), ShellWord(file))
+          ? PlanBackup(live::SearchMachine().value_or(node::Inventory()), ShellWord(file))
           : fmt::format("etcd-rescue plan{} --from {}", target, ShellWord(file));
   command +=
       FormatOptions("--disk", words.disks) + FormatOptions("--wal-dir", words.log_directories);
@@ -89,17 +89,17 @@ std::string PlanFromFile(const PlaceWords& words, const std::string& file) {
 }
 
 // Returns what to do on a machine without data.
-std::string OfferBackup(const node::DataSearch& search) {
-  const std::optional<node::Layout>& place = search.awaited;
+std::string OfferBackup(const node::Inventory& search) {
+  const node::Layout* const place = search.awaited();
   if (place && !place->sqlite.empty()) {
     return fmt::format("{} uses SQLite on this node ({}), so there is no etcd to recover; {}",
                        place->kind->name, place->sqlite, place->kind->procedures.start);
   }
-  if (!search.copies.empty()) {
+  if (const std::vector<std::string> copies = search.UnusedData(); !copies.empty()) {
     return fmt::format(
         "this machine has a data directory that no known etcd uses, possibly an old copy; to "
         "inspect it, run: etcd-rescue plan {}",
-        ShellWord(search.copies.back()));
+        ShellWord(copies.back()));
   }
   // K3s and RKE2 save their own there.
   const std::string saved =
@@ -112,7 +112,7 @@ std::string OfferBackup(const node::DataSearch& search) {
 
 // The data directories of this machine are worth a word to somebody who named none.
 Result<std::string> OfferPlaces(const std::string& backup) {
-  ASSIGN_OR_RETURN(const node::DataSearch search, live::SearchMachine());
+  ASSIGN_OR_RETURN(const node::Inventory search, live::SearchMachine());
   const std::vector<std::string>& found = search.with_data();
   if (found.empty() && !backup.empty()) {
     return fmt::format("specify the data directory to restore into: {}",

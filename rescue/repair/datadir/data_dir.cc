@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <system_error>
 
-#include "rescue/advice/node/data_search.h"
+#include "rescue/advice/node/inventory.h"
 #include "rescue/common/base/holders.h"
 #include "rescue/common/base/linked_files.h"
 #include "rescue/common/base/mounted_file_system.h"
@@ -139,8 +139,8 @@ NodeFacts ReadMachineFacts(const fs::path& directory, std::span<const node::Runn
                            std::vector<std::string>& others) {
   const auto files = MachineFiles();
   std::string path = directory;
-  const node::DataSearch search = node::SearchForData(*files, {running});
-  others = search.in_use;
+  const node::Inventory search = node::TakeInventory(*files, {running});
+  others = search.in_use();
   // The node may know it by a link, and a pod's volume by the place that tells its pod.
   for (const std::string& known : search.All()) {
     std::error_code error;
@@ -327,7 +327,8 @@ Result<Target> OpenDirectory(const std::string& data_directory,
   SetPlaces(target, std::move(files), std::move(log));
   target.places.kind = &KindOnMachine(node.layout, KindForData(node.layout, *target.data));
   if (!node.layout.kind->data_directory.empty() || node.layout.etcd ||
-      !node.layout.covered_by.empty() || !node.layout.instead.empty()) {
+      !node.layout.covered_by.empty() || !node.layout.instead.empty() || node.layout.user ||
+      !node.layout.faults.empty()) {
     target.node = std::move(node);
   }
   ASSIGN_OR_RETURN(
@@ -437,14 +438,19 @@ Status RefuseUnused(const Target& target, const etcd::PlanOptions& options) {
   const std::string& named = on_disk ? layout.data_directory : target.name;
   if (const std::string& cover = layout.covered_by; !cover.empty()) {
     const bool is_disk = !cover.starts_with('/') || cover.starts_with("/dev/");
+    // Docker mounts the volume of a container, and an NFS export is not a disk.
+    const bool needs_mount = !layout.container.name.empty() || cover.contains(":/");
     return Overridable(Fail(
         ErrorKind::kRefused, "other-directory",
         fmt::format(
             "cannot rescue {}: etcd's data is on {}, which is normally mounted over this directory",
             named, Printable(cover)),
-        Offer("[use {} {}; or, to rescue the data underneath the mount point, add <--accept> "
+        Offer("[{} {}; or, to rescue the data underneath the mount point, add <--accept> "
               "other-directory]",
-              is_disk ? Offer("<--disk>") : Offer("<--data-dir>"), ShellWord(cover))));
+              needs_mount ? Offer("specify a directory on which you have mounted")
+              : is_disk   ? Offer("use <--disk>")
+                          : Offer("use <--data-dir>"),
+              ShellWord(cover))));
   }
   if (layout.instead.empty()) return {};
   const std::string used = (on_disk ? "" : "/") + layout.instead;

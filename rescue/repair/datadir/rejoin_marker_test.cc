@@ -69,7 +69,7 @@ TEST_CASE_METHOD(BegunRejoin, "DataThatWasMovedAsideIsFoundAndPutBack") {
   CHECK(found[0].path == kept);
   CHECK(live::OpenDirectory(found[0].path, {}, found[0].wal_path));
   CHECK(RemoveGuardSteps(target).empty());
-  CarryOut(PutBackSteps(target, FindSetAside(target).at(0)));
+  CarryOut(PutBackSteps(target, ListCopies(target).at(0)));
   CheckIsPutBack();
 }
 
@@ -84,7 +84,7 @@ TEST_CASE_METHOD(BegunRejoin, "DataThatWasMovedByHandIsFoundReadAndPutBack") {
     std::filesystem::create_directory(root);
   }
   const Target target = live::OpenDirectory(root, {}).value();
-  const std::vector<SetAside> found = FindSetAside(target);
+  const std::vector<SetAside> found = ListCopies(target);
   REQUIRE(found.size() == 1);
   CHECK(found[0].origin == SetAside::Origin::kByHand);
   CHECK(etcd::Inspect(*OpenSetAside(target, found[0]).value())->LastIndex() == last_index);
@@ -94,7 +94,7 @@ TEST_CASE_METHOD(BegunRejoin, "DataThatWasMovedByHandIsFoundReadAndPutBack") {
 
 TEST_CASE_METHOD(BegunRejoin, "APartialRestoreIsToldApart") {
   std::filesystem::create_directories(root + ".part/member/snap");
-  const std::vector<SetAside> found = FindSetAside(live::OpenDirectory(root, {}).value());
+  const std::vector<SetAside> found = ListCopies(live::OpenDirectory(root, {}).value());
   REQUIRE(found.size() == 1);
   CHECK(found[0].origin == SetAside::Origin::kPartialRestore);
 }

@@ -2,6 +2,7 @@
 
 #include <filesystem>
 
+#include "rescue/common/base/linked_files.h"
 #include "rescue/etcd/backup/restore_builder.h"
 #include "rescue/repair/datadir/rejoin_marker.h"
 
@@ -15,7 +16,7 @@ constexpr std::size_t kMaxCopies = 16;
 
 Result<std::unique_ptr<RealFileSystem>> OpenBeside(const Target& target, const std::string& path) {
   return target.volume != nullptr ? target.volume->OpenAsRoot(path)
-                                  : RealFileSystem::OpenRoot(path.empty() ? "/" : path);
+                                  : RealFileSystem::OpenRoot(path);
 }
 
 // Shows a directory as member/, and possibly another one as member/wal.
@@ -39,84 +40,21 @@ class MemberView final : public FileView {
   }
 
  private:
-  static std::optional<std::string> Below(std::string_view directory, std::string_view path) {
-    if (path == directory) return "";
-    if (!path.starts_with(directory) || path[directory.size()] != '/') return std::nullopt;
-    return std::string(path.substr(directory.size() + 1));
-  }
-
-  std::pair<const FileView*, std::string> Resolve(std::string_view path) const {
-    if (auto rest = Below(etcd::kLogDirectory, path); rest && wal_) return {wal_.get(), *rest};
-    return {member_.get(), Below("member", path).value_or(std::string(path))};
+  std::pair<const FileView*, std::string_view> Resolve(std::string_view path) const {
+    if (auto rest = node::After(path, etcd::kLogDirectory); rest && wal_)
+      return {wal_.get(), *rest};
+    return {member_.get(), node::After(path, "member").value_or(path)};
   }
 
   std::unique_ptr<FileView> member_;
   std::unique_ptr<FileView> wal_;
 };
 
-class SetAsideSearch {
- public:
-  explicit SetAsideSearch(const Target& target)
-      : target_(target),
-        data_(target.volume != nullptr && target.node ? target.node->layout.data_directory
-                                                      : RealPathOf(target)) {}
-
-  std::vector<SetAside> Run() && {
-    for (const KeptData& kept : FindKeptData(target_)) {
-      found_.push_back({Origin::kRejoin, JoinPath(kept.path, "member"), kept.wal_path});
-    }
-    for (const std::string& name : DirectoriesIn(data_)) {
-      if (name == "member" || name == backup::kFreshMember) continue;
-      const bool is_of_rejoin = name.starts_with(kBeforeRejoin);
-      if (is_of_rejoin && target_.volume == nullptr) continue;
-      const Origin origin = is_of_rejoin                                ? Origin::kRejoin
-                            : name.starts_with("member.before-restore") ? Origin::kRestore
-                                                                        : Origin::kByHand;
-      Add(JoinPath(data_, name), origin, /*is_inside=*/true);
-    }
-    if (!data_.empty()) AddSiblings();
-    if (found_.size() > kMaxCopies) found_.resize(kMaxCopies);
-    return std::move(found_);
-  }
-
- private:
-  std::vector<std::string> DirectoriesIn(const std::string& path) const {
-    std::vector<std::string> names;
-    const auto files = OpenBeside(target_, path);
-    const auto entries = files ? (*files)->List("") : Fail(files.error());
-    for (const DirectoryEntry& entry : entries.value_or(std::vector<DirectoryEntry>())) {
-      if (entry.type == FileType::kDirectory) names.push_back(entry.name);
-    }
-    return names;
-  }
-
-  // `path` may be a member directory, or a data directory.
-  void Add(const std::string& path, Origin origin, bool is_inside) {
-    for (const std::string& member : {path, JoinPath(path, "member")}) {
-      if (!compat::Contains(DirectoriesIn(member), "snap")) continue;
-      found_.push_back({.origin = origin, .path = member, .is_inside = is_inside});
-      return;
-    }
-  }
-
-  // etcd.bak, etcd-old-1795252080 or old-etcd, beside etcd.
-  void AddSiblings() {
-    const std::string own(LastName(data_));
-    const std::string parent = ParentPath(data_);
-    const bool is_absolute = data_.starts_with('/');
-    for (const std::string& name : DirectoriesIn(parent)) {
-      if (name == own || (!name.contains(own) && !name.starts_with("member"))) continue;
-      const std::string path = is_absolute && parent.empty() ? "/" + name : JoinPath(parent, name);
-      if (compat::Contains(target_.other_directories, path)) continue;
-      Add(path, name.ends_with(".part") ? Origin::kPartialRestore : Origin::kByHand,
-          /*is_inside=*/false);
-    }
-  }
-
-  const Target& target_;
-  const std::string data_;
-  std::vector<SetAside> found_;
-};
+Origin OriginOf(std::string_view name) {
+  if (name.starts_with(kBeforeRejoin)) return Origin::kRejoin;
+  if (name.starts_with("member.before-restore")) return Origin::kRestore;
+  return name.ends_with(".part") ? Origin::kPartialRestore : Origin::kByHand;
+}
 
 bool PathExists(const std::string& path) {
   std::error_code error;
@@ -150,7 +88,32 @@ Steps PutBackInPlace(const Target& target, const SetAside& copy) {
 
 }  // namespace
 
-std::vector<SetAside> FindSetAside(const Target& target) { return SetAsideSearch(target).Run(); }
+std::vector<SetAside> ListCopies(const Target& target) {
+  std::vector<SetAside> copies;
+  if (target.name.empty() && target.volume == nullptr) return copies;
+  for (const KeptData& kept : FindKeptData(target)) {
+    copies.push_back({Origin::kRejoin, JoinPath(kept.path, "member"), kept.wal_path});
+  }
+  const bool is_on_disk = target.volume != nullptr;
+  const auto view = is_on_disk ? VolumeFiles(*target.volume) : MachineFiles();
+  const std::string own =
+      is_on_disk ? target.node->layout.data_directory : RealPathOf(target).substr(1);
+  for (const node::DataDirectory& entry : node::FindDataAround(*view, own)) {
+    const std::string& directory = entry.layout.data_directory;
+    const std::string path = is_on_disk ? directory : entry.path();
+    const Origin origin = OriginOf(LastName(path));
+    // On a machine, FindKeptData has listed the copies of rejoin, each with its WAL.
+    if ((origin == Origin::kRejoin && !is_on_disk) || LastName(path) == backup::kFreshMember ||
+        compat::Contains(target.other_directories, path) || copies.size() >= kMaxCopies) {
+      continue;
+    }
+    const bool is_member = node::IsDirectory(*view, JoinPath(directory, "snap"));
+    copies.push_back({.origin = origin,
+                      .path = is_member ? path : JoinPath(path, "member"),
+                      .evidence = entry.evidence});
+  }
+  return copies;
+}
 
 Result<std::unique_ptr<FileView>> OpenSetAside(const Target& target, const SetAside& copy) {
   ASSIGN_OR_RETURN(auto member, OpenBeside(target, copy.path));

@@ -1,7 +1,8 @@
 // Copies of a member's data stored beside its member directory: moved there by hand, by `rejoin`,
-// by a restore, or by a backup sidecar.
+// by a restore, or by a backup sidecar. The inventory finds them; this file opens them and puts them back.
 #pragma once
 
+#include "rescue/advice/node/inventory.h"
 #include "rescue/repair/datadir/data_dir.h"
 
 namespace rescue::datadir {
@@ -16,12 +17,13 @@ struct SetAside {
   Origin origin = Origin::kByHand;
   // The directory that holds snap/. It is absolute, or for a disk a path in its volume.
   std::string path;
-  std::string wal_path = {};  // set if the WAL is not below `path`
-  bool is_inside = true;      // the data directory, so that it is unlikely to be another etcd's
+  std::string wal_path = {};                          // set if the WAL is not below `path`
+  node::Evidence evidence = node::Evidence::kInside;  // that it came from the data directory
 };
 
-// The data directory itself may be missing.
-std::vector<SetAside> FindSetAside(const Target& target);
+// Returns the data inside and beside the data directory that no known etcd uses, the most closely
+// related first. The data directory itself may be missing.
+std::vector<SetAside> ListCopies(const Target& target);
 
 // Returns a view in which the copy is member/, as in a data directory.
 Result<std::unique_ptr<FileView>> OpenSetAside(const Target& target, const SetAside& copy);

@@ -1,5 +1,6 @@
 #include "rescue/repair/observe/node_state.h"
 
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 
 #include "rescue/advice/node/address.h"
@@ -38,6 +39,29 @@ std::string FindUnusableFile(const FileView& data, const std::string& user, std:
                        status->attributes.mode);
   }
   return {};
+}
+
+std::string CreateCommand(const std::string& path, const std::optional<node::EtcdUser>& user) {
+  return fmt::format("install -d -m 700 {}{}",
+                     user ? fmt::format("-o {} -g {} ", user->uid, user->gid) : "",
+                     ShellWord(path));
+}
+
+// The WAL may be on a disk that is not mounted, so it is not taken for lost.
+causes::PathProblem FindMissingWal(const datadir::Target& target, const FileView& root) {
+  const node::Layout& layout = target.node->layout;
+  if (target.data || layout.log_named.empty()) return {};
+  const std::string text =
+      fmt::format("etcd's --wal-dir {} was not found", Printable(layout.log_named, 200));
+  if (layout.log_directory.empty()) {
+    if (!node::HoldsMember(root, layout.data_directory)) return {};
+    return {text, {{.sentence = "mount the volume that has the WAL"}}, true};
+  }
+  if (Exists(root, layout.log_directory).value_or(true)) return {};
+  return {text,
+          {{"if its disk is not mounted, mount it; otherwise create the directory",
+            CreateCommand("/" + layout.log_directory, layout.user)}},
+          true};
 }
 
 // A migration reads the SQLite file right after K3s has last written to it.
@@ -132,11 +156,47 @@ causes::Configuration ReadConfiguration(const datadir::Target& target, const raf
   return configuration;
 }
 
+causes::PathProblem FindClosedParent(const datadir::Target& target, const node::EtcdUser& user) {
+  // A container reaches the directory through a mount, and not through its parents.
+  const node::Manifest* const etcd = target.manifest();
+  if (etcd == nullptr || !etcd->mounts.empty() || !etcd->image.empty() || target.is_copy() ||
+      target.node->layout.pod || user.uid == 0) {
+    return {};
+  }
+  const std::string data = datadir::RealPathOf(target);
+  // With DynamicUser, systemd gives the service its own view of this directory.
+  if (data.starts_with("/host/") || data.starts_with("/var/lib/private/")) return {};
+  struct stat status{};
+  bool must_create = ::stat(data.c_str(), &status) != 0 && errno == ENOENT;
+  causes::PathProblem problem;
+  std::vector<std::string> commands;
+  for (std::string path = data; path.size() > 1;) {
+    path = std::max(ParentPath(path), std::string("/"));
+    if (::stat(path.c_str(), &status) != 0) continue;
+    const bool is_owner = status.st_uid == user.uid;
+    const unsigned bits = status.st_mode >> (is_owner ? 6 : status.st_gid == user.gid ? 3 : 0);
+    const bool cannot_create = std::exchange(must_create, false) && (bits & S_IWOTH) == 0;
+    const bool cannot_enter = (bits & S_IXOTH) == 0;
+    if (!cannot_create && !cannot_enter) continue;
+    if (cannot_create) commands.push_back(CreateCommand(data, user));
+    if (cannot_enter) commands.insert(commands.begin(), "chmod a+x " + ShellWord(path));
+    // The user may be in further groups, and systemd may create the directory for it.
+    problem.is_proven |= cannot_enter && (is_owner || (status.st_mode & S_IXGRP) == 0);
+    problem.text = fmt::format("etcd runs as user {}, but {} has owner {} and mode {:04o}",
+                               Printable(user.name, 40), Printable(path, 200), status.st_uid,
+                               status.st_mode & 07777);
+  }
+  if (!commands.empty()) problem.cure = {{.command = fmt::to_string(fmt::join(commands, " && "))}};
+  return problem;
+}
+
 causes::Access CheckAccess(const datadir::Target& target, const NodeView& node) {
   causes::Access access;
   if (target.node) {
     const node::Layout& layout = target.node->layout;
     access.sqlite = layout.sqlite;
+    access.missing_wal = FindMissingWal(target, node.view());
+    if (layout.user) access.closed_parent = FindClosedParent(target, *layout.user);
     access.without_etcd = layout.without_etcd;
     access.unmounted = Printable(layout.covered_by);
     if (!layout.instead.empty()) access.other_directory = "/" + layout.instead;

@@ -29,6 +29,9 @@ class NodeView {
 causes::Configuration ReadConfiguration(const datadir::Target& target, const raftlog::Member& self,
                                         bool is_running);
 
+// Returns the directory above the data directory that keeps etcd's user from reaching or creating it.
+causes::PathProblem FindClosedParent(const datadir::Target& target, const node::EtcdUser& user);
+
 // Leaves Access::unreadable and Access::deleted_files to the caller.
 causes::Access CheckAccess(const datadir::Target& target, const NodeView& node);
 

@@ -49,7 +49,7 @@ class Observer {
       seen().data.state = causes::DataState::kEmpty;
     } else if (error.code == "deleted-files") {
       seen().access.deleted_files = error;
-    } else {
+    } else if (seen().access.missing_wal.text.empty()) {
       seen().access.unreadable = error.message;
       seen().access.needs_root = error.code == "permission";
     }

@@ -1,6 +1,6 @@
 #include "rescue/repair/observe/other_copies.h"
 
-#include "rescue/advice/node/data_search.h"
+#include "rescue/advice/node/inventory.h"
 #include "rescue/advice/node/local_members.h"
 #include "rescue/common/base/linked_files.h"
 #include "rescue/etcd/inspect/read_keys.h"
@@ -26,6 +26,20 @@ bool MayHaveNeighbors(const datadir::Target& target) {
   return !target.other_directories.empty() || IsContainer(target);
 }
 
+bool IsByItsPlace(const datadir::SetAside& copy) {
+  return copy.evidence == node::Evidence::kInside || copy.evidence == node::Evidence::kNamedAfter;
+}
+
+// Whether a file of the node says how this etcd is started.
+bool IsConfigured(const datadir::Target& target) {
+  return target.manifest() != nullptr && !target.node->layout.manifest.empty() &&
+         target.node->layout.instead.empty();
+}
+
+std::string DirectoryOf(const datadir::SetAside& copy) {
+  return LastName(copy.path) == "member" ? ParentPath(copy.path) : copy.path;
+}
+
 class CopyReader {
  public:
   explicit CopyReader(Observation& observation)
@@ -33,19 +47,58 @@ class CopyReader {
         target_(observation.target),
         seen_(observation.seen),
         own_(seen_.data.summary),
-        serves_(seen_.self.reach == causes::Reach::kHasLeader || seen_.process.commits) {}
+        serves_(seen_.self.reach == causes::Reach::kHasLeader || seen_.process.commits),
+        has_leader_(serves_ || compat::Contains(seen_.others, causes::Reach::kHasLeader,
+                                                &causes::MemberState::reach)) {}
 
   std::vector<causes::OtherCopy> Run() && {
-    for (const datadir::SetAside& copy : datadir::FindSetAside(target_)) AddSetAside(copy);
-    const bool has_leader = serves_ || compat::Contains(seen_.others, causes::Reach::kHasLeader,
-                                                        &causes::MemberState::reach);
-    if (!has_leader) {
+    for (const datadir::SetAside& copy : datadir::ListCopies(target_)) {
+      const node::Role role = IsByItsPlace(copy) ? node::Role::kSetAside : Identify(copy);
+      if (role == node::Role::kSetAside) AddSetAside(copy);
+      if (copy.origin != Origin::kPartialRestore) Mention(DirectoryOf(copy), role);
+    }
+    if (target_.volume != nullptr && seen_.is_empty()) {
+      const auto inventory = node::TakeVolumeInventory(*VolumeFiles(*target_.volume), true);
+      for (const std::string& path : inventory.UnusedData()) {
+        if (path.substr(1) != target_.node->layout.data_directory) Mention(path.substr(1));
+      }
+    }
+    if (!has_leader_) {
       for (const std::string& directory : FindStoppedNeighbors()) AddNeighbor(directory);
     }
     return std::move(copies_);
   }
 
  private:
+  // Only the content shows whose data a directory with an unrelated name has. It counts as this
+  // member's if it has the name that the node's configuration gives to this member.
+  node::Role Identify(const datadir::SetAside& aside) const {
+    const std::string& name = seen_.self.member.name;
+    if (!IsConfigured(target_) || name.empty()) return node::Role::kUnknown;
+    const auto data = datadir::OpenSetAside(target_, aside);
+    if (!data || (!seen_.is_empty() && IsAbandoned(**data))) return node::Role::kUnknown;
+    const auto findings = etcd::Inspect(**data, {.check_backend = false, .progress = {}});
+    if (!findings) return node::Role::kUnknown;
+    const etcd::Copy copy = etcd::DescribeCopy(**data, *findings, "");
+    if (copy.member_name == name) {
+      // Every etcd that is given no name has this one.
+      return name == "default" ? node::Role::kUnknown : node::Role::kSetAside;
+    }
+    const bool are_ids_known = own_.cluster_id != 0 && copy.cluster_id != 0;
+    return are_ids_known && copy.cluster_id != own_.cluster_id ? node::Role::kOtherCluster
+                                                               : node::Role::kUnknown;
+  }
+
+  // The diagnosis of a member without keys names all data that lies elsewhere.
+  void Mention(const std::string& path, node::Role role = node::Role::kUnknown) {
+    causes::MachineSearch& search = observation_.seen.search;
+    if (!seen_.is_empty() || compat::Contains(search.copies, path) ||
+        compat::Contains(search.other_clusters, path)) {
+      return;
+    }
+    (role == node::Role::kOtherCluster ? search.other_clusters : search.copies).push_back(path);
+  }
+
   // Every page is checked only if the copy has writes that this member lacks, or could repair it.
   etcd::Copy Read(const FileView& data, const std::string& label) const {
     const auto quick = etcd::Inspect(data, {.check_backend = false, .progress = {}});
@@ -91,9 +144,15 @@ class CopyReader {
     const auto data = datadir::OpenSetAside(target_, aside);
     if (serves_ && (!data || IsAbandoned(**data))) return;
     copy.data = data ? Read(**data, label) : etcd::UnreadableCopy(label, data.error().message);
-    if (!aside.is_inside && !IsOfThisMember(copy.data)) return;
+    copy.is_outside = aside.evidence != node::Evidence::kInside;
+    if (copy.is_outside && !IsOfThisMember(copy.data)) {
+      // Without a configuration, several members may have been started by hand beside each other.
+      if (target_.node && target_.manifest() == nullptr && !has_leader_) {
+        AddNeighbor(DirectoryOf(aside));
+      }
+      return;
+    }
     copy.is_given_up = copy.is_given_up || (data && IsAbandoned(**data));
-    copy.is_outside = !aside.is_inside;
     copy.is_partial = aside.origin == Origin::kPartialRestore;
     copy.put_back = datadir::PutBackSteps(target_, aside);
     copies_.push_back(std::move(copy));
@@ -103,7 +162,7 @@ class CopyReader {
   std::vector<std::string> FindStoppedNeighbors() const {
     if (target_.volume != nullptr || !MayHaveNeighbors(target_)) return target_.other_directories;
     std::vector<std::string> stopped = target_.other_directories;
-    const std::vector<std::string> configured = node::SearchForData(*MachineFiles()).in_use;
+    const std::vector<std::string> configured = node::TakeInventory(*MachineFiles()).in_use();
     std::erase_if(stopped, [&](const std::string& directory) {
       return !compat::Contains(configured, directory);
     });
@@ -145,6 +204,7 @@ class CopyReader {
   const causes::Observations& seen_;
   const etcd::Copy& own_;
   const bool serves_;
+  const bool has_leader_;
   std::vector<causes::OtherCopy> copies_;
 };
 
@@ -155,7 +215,10 @@ std::vector<causes::OtherCopy> ReadOtherCopies(Observation& observation) {
 }
 
 bool MayHaveOtherCopies(const datadir::Target& target) {
-  return MayHaveNeighbors(target) || !datadir::FindSetAside(target).empty();
+  const auto may_count = [&](const auto& copy) {
+    return IsByItsPlace(copy) || IsConfigured(target);
+  };
+  return MayHaveNeighbors(target) || std::ranges::any_of(datadir::ListCopies(target), may_count);
 }
 
 }  // namespace rescue::observe

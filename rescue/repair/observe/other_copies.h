@@ -9,7 +9,8 @@
 namespace rescue::observe {
 
 // The observation must have the member's own data, with its summary. The keys of both are read if
-// a copy may have something that the member lacks.
+// a copy may have something that the member lacks. For a member without keys, the other data is also
+// added to Observations::search.
 std::vector<causes::OtherCopy> ReadOtherCopies(Observation& observation);
 
 // Whether ReadOtherCopies may find anything. It reads no data.

@@ -1,6 +1,7 @@
-"""Scenes about where diagnose runs: beside two etcds, and away from the member's own address."""
+"""Scenes about where diagnose runs: beside other data, and away from the member's own address."""
 
 import os
+import re
 import shutil
 
 from etcdlab import check, versions
@@ -52,3 +53,62 @@ def only_client_ports_are_reachable(lab):
     cause = diagnosis_of(lab, member.data, endpoints, "--name=m1")["diagnosis"]["causes"][0]
     check((cause["code"], cause["next"]) ==
           ("member-emptied", f"etcd-rescue rejoin {member.data} --name=m1 {endpoints}"), str(cause))
+
+
+@scene(only=lambda version: version == versions.newest_up_to("3.6"))
+def data_lies_elsewhere(lab):
+    def check_names(cause, path):
+        first = diagnosis_of(lab)["diagnosis"]["causes"][0]
+        check(first["code"] == cause and path in str(first["evidence"]), str(first))
+
+    member, = lab.start(1)
+    member.stop()
+    beside, elsewhere = os.path.join(member.root, "app"), "/var/lib/kv"
+    os.rename(member.data, beside)
+    check_names("better-copy", beside)
+    shutil.move(beside, elsewhere)
+    check_names("no-data", elsewhere)
+    member.restart()
+    check_names("healthy", elsewhere)
+    member.stop()
+
+    shutil.rmtree("/etc/systemd")
+    shutil.move(member.data, "/var/lib/etcd")
+    os.rename(elsewhere, "/var/lib/etcd.old")
+    check_names("better-copy", "/var/lib/etcd.old")
+
+    write_file("/etc/fstab", "LABEL=etcd /var/lib/etcd xfs nofail 0 2\n")
+    shutil.rmtree("/var/lib/etcd/member")
+    done = lab.rescue.run("diagnose", "/var/lib/etcd", "--expect", "no-data", "--json")
+    check(done.status == 1 and "not mounted" in done.json()["error"]["message"], done.describe())
+
+
+@scene(only=lambda version: version == versions.newest_up_to("3.6"))
+def directories_cannot_be_reached(lab):
+    def run_first_step(path):
+        first = diagnosis_of(lab)["diagnosis"]["causes"][0]
+        check(first["code"] == "data-unreadable" and path in first["evidence"][0], str(first))
+        command = re.search(r"(chmod|install) .*", first["next"])
+        check(command and lab.shell(command[0]).returncode == 0, str(first))
+        lab.forget_output()
+
+    member, = lab.start(1)
+    member.kill()
+    shutil.rmtree(member.data)
+    member.user = "65534"
+    for mode in (0o755, 0o700):  # etcd can first not create its directory, and then not reach it
+        os.chmod(member.root, mode)
+        member.crash()
+        run_first_step(member.root)
+        member.restart()
+        member.kill()
+
+    member.user = ""
+    member.flags["wal-dir"] = wal = "/var/lib/wal"
+    shutil.rmtree(member.data)
+    member.restart()
+    lab.write("second", 5)
+    member.stop()
+    shutil.rmtree(wal)
+    run_first_step(wal)
+    check(diagnosis_of(lab)["diagnosis"]["cause"] == "wal-corrupt", "the empty WAL directory is not noticed")

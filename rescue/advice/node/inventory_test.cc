@@ -1,0 +1,151 @@
+#include "rescue/advice/node/inventory.h"
+
+#include <unistd.h>
+
+#include "rescue/advice/node/volume_testing.h"
+#include "tests/support/skip.h"
+
+namespace rescue::node {
+namespace {
+
+using Paths = std::vector<std::string>;
+
+struct SearchedMachine : testing::Volume {
+  SearchedMachine() { Add("etc/hostname"); }
+
+  void EnableEtcd(const std::string& flags) const {
+    Add("etc/systemd/system/etcd.service", "[Service]\nExecStart=/usr/bin/etcd " + flags + "\n");
+    Add("etc/systemd/system/multi-user.target.wants/etcd.service");
+  }
+  // Adds these data directories first.
+  Inventory Search(const Paths& added = {}, bool always_scans = false) const {
+    for (const std::string& path : added) AddMember(path.substr(1));
+    const auto view = View();
+    const auto scan = [&] { return ScanForData(NodeFiles(*view, KindOf("kubeadm"), ""), "", {}); };
+    return TakeInventory(*view, {.scan = scan, .always_scans = always_scans});
+  }
+  std::string MeantInsteadOf(const std::string& path) const {
+    return FindMeantDirectory(Search(), LayoutOnMachine(*View(), path));
+  }
+};
+
+TEST_CASE("AMachineWithoutEvidenceGetsNoPath") {
+  const Inventory search = SearchedMachine().Search();
+  CHECK(search.All().empty());
+  CHECK(search.MissingDirectory().empty());
+}
+
+TEST_CASE("TheDiskIsNotScannedIfTheConfigurationLeadsToData") {
+  const SearchedMachine machine;
+  machine.EnableEtcd("--data-dir=/srv/kv");
+  machine.AddMember("srv/kv");
+  const Inventory search = machine.Search({"/var/lib/other"});
+  CHECK(search.All() == Paths{"/srv/kv"});
+  CHECK(search.scan.found.empty());
+  CHECK(machine.Search({}, /*always_scans=*/true).UnusedData() == Paths{"/var/lib/other"});
+}
+
+TEST_CASE("DataInTheStateDirectoryOfAUnitBelongsToThatUnit") {
+  const SearchedMachine machine;
+  machine.Add("usr/lib/systemd/system/edge.service",
+              "[Service]\nExecStart=/usr/bin/edge run\nRestart=always\n");
+  const Inventory search =
+      machine.Search({"/var/lib/edge-backups/etcd", "/var/lib/edge/etcd", "/opt/kv"});
+  CHECK(search.All() == Paths{"/var/lib/edge/etcd"});
+  CHECK(search.PathsWith(Role::kSetAside) == Paths{"/var/lib/edge-backups/etcd"});
+  const Layout layout = LayoutOnMachine(*machine.View(), "/var/lib/edge/etcd");
+  CHECK(layout.kind->procedures.stop == "systemctl stop edge");
+  CHECK(layout.supervision.restarts.is_yes());
+}
+
+TEST_CASE("AVolumeWithoutAContainerIsFoundAndHasNoStartCommand") {
+  const SearchedMachine machine;
+  const std::string volume = "/var/lib/docker/volumes/app_etcd1/_data";
+  CHECK(machine.Search({volume}).All() == Paths{volume});
+  const KindProcedures& procedures = LayoutOnMachine(*machine.View(), volume).kind->procedures;
+  CHECK(procedures.start.empty());
+  CHECK(procedures.start_note.contains("no container has the volume app_etcd1"));
+}
+
+TEST_CASE("OtherDataIsOnlyACopyIfEtcdReadsAnEmptyDirectory") {
+  const SearchedMachine machine;
+  machine.EnableEtcd("--data-dir=/srv/kv");
+  const Inventory search = machine.Search({"/opt/kv"});
+  CHECK(search.MissingDirectory() == "/srv/kv");
+  CHECK(search.All() == Paths{"/srv/kv"});
+  CHECK(search.UnusedData() == Paths{"/opt/kv"});
+}
+
+TEST_CASE("AFlagThatEtcdDoesNotKnowHidesNoOtherFlag") {
+  const SearchedMachine machine;
+  machine.EnableEtcd("--removed-flag --data-dir /srv/kv");
+  CHECK(machine.Search().MissingDirectory() == "/srv/kv");
+}
+
+TEST_CASE("ADirectoryNextToTheOneThatEtcdReadsIsAMistake") {
+  const SearchedMachine machine;
+  machine.EnableEtcd("--data-dir=/srv/kv/data");
+  CHECK(machine.MeantInsteadOf("/srv/kv") == "/srv/kv/data");
+  CHECK(machine.MeantInsteadOf("/srv/kv/restored") == "/srv/kv/data");
+  CHECK(machine.MeantInsteadOf("/srv/kv/data").empty());
+  CHECK(machine.MeantInsteadOf("/root/trial").empty());
+}
+
+TEST_CASE("ACopyBesideTheUsualPlaceIsNotASecondEtcd") {
+  const SearchedMachine machine;
+  const Inventory inventory = machine.Search({"/var/lib/etcd", "/var/lib/etcd.old"}, true);
+  CHECK(inventory.All() == Paths{"/var/lib/etcd"});
+  CHECK(inventory.PathsWith(Role::kSetAside) == Paths{"/var/lib/etcd.old"});
+  CHECK(inventory.FindGap().empty());
+}
+
+TEST_CASE("DataAroundADirectoryIsFoundUnderAnyName") {
+  const SearchedMachine machine;
+  for (const char* path : {"big/app", "big/kv.old", "big/kv/default"}) machine.AddMember(path);
+  machine.Add("big/kv/member.bak/snap/db");
+  machine.Add("big/user/snap/firefox");
+  using Found = std::tuple<std::string, Role, Evidence>;
+  std::vector<Found> found;
+  for (const DataDirectory& entry : FindDataAround(*machine.View(), "big/kv")) {
+    found.emplace_back(entry.path(), entry.role, entry.evidence);
+  }
+  const std::vector<Found> expected = {{"/big/kv/default", Role::kUnknown, Evidence::kInside},
+                                       {"/big/kv/member.bak", Role::kSetAside, Evidence::kInside},
+                                       {"/big/kv.old", Role::kSetAside, Evidence::kNamedAfter},
+                                       {"/big/app", Role::kUnknown, Evidence::kNone}};
+  CHECK((found == expected));
+}
+
+TEST_CASE("ADirectoryThatIsNotMountedIsNeitherEmptyNorAPlaceToRestoreInto") {
+  const SearchedMachine machine;
+  machine.EnableEtcd("--data-dir=/srv/kv");
+  machine.Add("etc/fstab", "LABEL=kv /srv/kv xfs nofail 0 2\n");
+  std::filesystem::create_directories(machine.directory.path() / "srv/kv");
+  const Inventory inventory = machine.Search({"/opt/other"});
+  CHECK(inventory.PathsWith(Role::kNotMounted) == Paths{"/srv/kv"});
+  CHECK(inventory.All() == Paths{"/srv/kv"});
+  CHECK(inventory.MissingDirectory().empty());
+  CHECK(inventory.FindGap().contains("/srv/kv"));
+  CHECK_FALSE(FindEmptiedLayout(*machine.View()).value());
+}
+
+TEST_CASE("AfterARestoreAGardenerVolumeBelongsToTheUserOfItsPod") {
+  if (::geteuid() != 0) rescue::testing::SkipForLackOfPrivileges("changing an owner needs root");
+  const testing::Volume volume;
+  const auto give = [&](const char* path, uid_t uid, gid_t gid) {
+    REQUIRE(::chown((volume.directory.path() / path).c_str(), uid, gid) == 0);
+  };
+  const auto uid = [&](const char* name) {
+    return FindEmptiedLayout(*volume.View(), name).value()->user.value_or(EtcdUser()).uid;
+  };
+  give(".", 0, 65532);
+  CHECK(uid("new.etcd") == 65532);
+  CHECK(uid("other") == 0);
+  volume.Add("safe_guard");
+  CHECK(uid("new.etcd") == 0);
+  give("safe_guard", 1234, 65532);
+  CHECK(uid("new.etcd") == 1234);
+}
+
+}  // namespace
+}  // namespace rescue::node
