@@ -114,7 +114,7 @@ class ConfigurationReader {
     for (const NodeKind* const kind : kinds) {
       const Said found = ReadEtcd(files, *kind);
       if (found.data_directory.empty()) {
-        std::ranges::copy(found.faults, std::back_inserter(result_.faults));
+        NoteFaults(found);
       } else {
         AddNamed(files, *kind, found, {});
       }
@@ -164,7 +164,7 @@ class ConfigurationReader {
   void AddDefault(const NodeFiles& files, const NodeKind& kind, const Said& found,
                   const std::string& path, bool has_sign) {
     Layout layout = MakeLayout(path, files, kind, found);
-    std::ranges::copy(found.faults, std::back_inserter(result_.faults));
+    NoteFaults(found);
     if (HoldsMember(view_, path))
       return Add(Role::kInUse, Evidence::kUsualPlace, std::move(layout));
     if (!found.faults.empty()) return Add(Role::kVacant, Evidence::kUsualPlace, std::move(layout));
@@ -253,6 +253,13 @@ class ConfigurationReader {
     Layout& layout = result_.absent.emplace_back(MakeLayout(path, files, kind, found));
     if (mount != nullptr) layout.covered_by = mount->what;
     if (!layout.log_named.empty()) layout.log_directory = there(layout.log_named);
+  }
+
+  // Several rows read the same file.
+  void NoteFaults(const Said& found) {
+    for (const ConfigurationFault& fault : found.faults) {
+      if (!compat::Contains(result_.faults, fault)) result_.faults.push_back(fault);
+    }
   }
 
   // Whether kubelet or systemd is going to start this etcd.

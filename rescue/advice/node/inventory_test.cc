@@ -129,6 +129,19 @@ TEST_CASE("ADirectoryThatIsNotMountedIsNeitherEmptyNorAPlaceToRestoreInto") {
   CHECK_FALSE(FindEmptiedLayout(*machine.View()).value());
 }
 
+TEST_CASE("TheDefaultIsNotAwaitedIfTheConfigurationCannotBeParsed") {
+  const SearchedMachine machine;
+  machine.Add("etc/kubernetes/manifests/etcd.yaml", "kind: Pod\nspec: [unclosed\n");
+  std::filesystem::create_directories(machine.directory.path() / "var/lib/etcd");
+  const Inventory inventory = machine.Search();
+  CHECK(inventory.MissingDirectory().empty());
+  CHECK(inventory.usual_place.empty());
+  CHECK(inventory.FindGap().contains("etcd.yaml"));
+  CHECK_FALSE(FindEmptiedLayout(*machine.View()).value());
+  CHECK(machine.Search({"/srv/kv"}).All() == Paths{"/srv/kv"});
+  CHECK(LayoutOnMachine(*machine.View(), "/srv/kv").faults.size() == 1);
+}
+
 TEST_CASE("AfterARestoreAGardenerVolumeBelongsToTheUserOfItsPod") {
   if (::geteuid() != 0) rescue::testing::SkipForLackOfPrivileges("changing an owner needs root");
   const testing::Volume volume;

@@ -3,7 +3,6 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
-#include "rescue/advice/node/address.h"
 #include "rescue/advice/node/quota.h"
 #include "rescue/common/base/linked_files.h"
 #include "rescue/repair/datadir/rejoin_marker.h"
@@ -126,8 +125,7 @@ NodeView::NodeView(const datadir::Target& target)
   unit_ = node::ReadUnit(*files_, target.places.kind->unit);
 }
 
-causes::Configuration ReadConfiguration(const datadir::Target& target, const raftlog::Member& self,
-                                        bool is_running) {
+causes::Configuration ReadConfiguration(const datadir::Target& target, bool is_running) {
   constexpr unsigned kEtcd3 = 3;
   causes::Configuration configuration;
   configuration.quota = node::QuotaOf(target.node ? &target.node->layout : nullptr);
@@ -148,10 +146,6 @@ causes::Configuration ReadConfiguration(const datadir::Target& target, const raf
   // The tag of an image that wraps etcd is not etcd's version.
   if (const unsigned version = etcd::MinorOf(etcd->version); version / 1000 == kEtcd3) {
     configuration.version = version;
-  }
-  if (node::CompareAddress(*etcd, self.name, self.peer_urls) == node::Address::kMoved) {
-    configuration.new_peer_urls = etcd->initial_advertise_peer_urls;
-    configuration.new_client_urls = etcd->advertise_client_urls;
   }
   return configuration;
 }

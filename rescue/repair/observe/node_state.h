@@ -25,9 +25,7 @@ class NodeView {
   std::optional<node::Unit> unit_;
 };
 
-// `self` is this member as its data has it.
-causes::Configuration ReadConfiguration(const datadir::Target& target, const raftlog::Member& self,
-                                        bool is_running);
+causes::Configuration ReadConfiguration(const datadir::Target& target, bool is_running);
 
 // Returns the directory above the data directory that keeps etcd's user from reaching or creating it.
 causes::PathProblem FindClosedParent(const datadir::Target& target, const node::EtcdUser& user);

@@ -69,7 +69,7 @@ class Observer {
   void ObserveCluster() {
     live_.ProbeMembers(observation_);
     const raftlog::Member& self = seen().self.member;
-    seen().configuration = ReadConfiguration(target_, self, seen().process.is_running);
+    seen().configuration = ReadConfiguration(target_, seen().process.is_running);
     CheckConfiguration(observation_, options_.probe ? live_.ResolverOf(target_) : node::Resolver());
     live_.CompleteConfiguration(observation_);
     const node::CertificateFaults faults = FindCertificateFaults(target_);
