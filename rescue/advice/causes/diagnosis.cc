@@ -139,6 +139,13 @@ void StateLossOfReplacement(const Situation& s, Cause& cause) {
   heading->sentence += "; any write that only this member has is lost";
 }
 
+// Whatever the cause is, the data of an empty member may only be in another place.
+void MentionOtherData(const Situation& s, Cause& cause) {
+  const std::vector<std::string> lines = DescribeSearch(s);
+  if (!lines.empty() && cause.evidence.empty()) cause.evidence = "this member has no keys";
+  std::ranges::copy(lines, std::back_inserter(cause.details));
+}
+
 }  // namespace
 
 std::string_view Name(Severity severity) {
@@ -169,10 +176,7 @@ Diagnosis Diagnose(const Observations& observations) {
     std::ranges::stable_partition(diagnosis.causes,
                                   [&](const Cause& cause) { return IsObstacle(situation, cause); });
   }
-  if (observations.is_empty()) {
-    std::ranges::move(DescribeSearch(situation),
-                      std::back_inserter(diagnosis.causes.front().details));
-  }
+  if (observations.is_empty()) MentionOtherData(situation, diagnosis.causes.front());
   const Cause& first = diagnosis.first();
   diagnosis.launch = Launch(situation.commands, first.steps);
   const bool is_data_safe = first.cure == Cure::kRejoin && IsDataSafe(situation);

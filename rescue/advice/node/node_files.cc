@@ -114,7 +114,7 @@ std::vector<NodeMount> NodeFiles::ReadMounted() const {
     const bool is_seen =
         mount.from == From::kSubvolume
             ? !IsDirectory(*view_, mount.what.substr(1))
-            : storage != 0 && storage != view_->StorageOf(PathOf("/").value_or(""));
+            : storage != 0 && storage != view_->StorageOf(ParentPath(*path));
     if (!is_seen && (mount.from == From::kElsewhere || !above_))
       mounted.push_back(std::move(mount));
   };
