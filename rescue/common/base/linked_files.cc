@@ -96,8 +96,9 @@ class LinkedFiles final : public FileView {
   }
   std::uint64_t StorageOf(std::string_view path) const override {
     const auto look = [](const Real& real) -> Result<std::uint64_t> {
-      ASSIGN_OR_RETURN(const auto opened, real.folder->OpenAsRoot(real.name));
-      return opened->StorageOf("");
+      // The name may be a mount point, which OpenAsRoot would not enter.
+      ASSIGN_OR_RETURN(const auto identity, real.folder->IdentityOf(real.name));
+      return identity.device;
     };
     return Once(storages_, path, look).value_or(0);
   }

@@ -3,6 +3,7 @@
 import os
 import re
 import shutil
+import subprocess
 
 from etcdlab import check, versions
 from lab import write_file
@@ -81,6 +82,9 @@ def data_lies_elsewhere(lab):
     shutil.rmtree("/var/lib/etcd/member")
     done = lab.rescue.run("diagnose", "/var/lib/etcd", "--expect", "no-data", "--json")
     check(done.status == 1 and "not mounted" in done.json()["error"]["message"], done.describe())
+    subprocess.run(["mount", "-t", "tmpfs", "etcd", "/var/lib/etcd"], check=True)
+    done = lab.rescue.run("diagnose", "/var/lib/etcd", "--expect", "no-data")
+    check(done.status == 0 and "/var/lib/etcd.old" in done.stdout, done.describe())
 
 
 @scene(only=lambda version: version == versions.newest_up_to("3.6"))
