@@ -52,6 +52,7 @@ etcd::Copy CopyOf(const MemberState& member) {
   copy.is_running = true;
   copy.serves = member.reach == Reach::kHasLeader;
   copy.hash = HashOf(member);
+  if (!member.members.empty()) etcd::SetMembers(copy, member.member, member.members);
   return copy;
 }
 
