@@ -111,10 +111,9 @@ std::vector<NodeMount> NodeFiles::ReadMounted() const {
     }
     // What is mounted already is what is seen; and a view may show one subvolume alone.
     const std::uint64_t storage = view_->StorageOf(*path);
-    const bool is_seen =
-        mount.from == From::kSubvolume
-            ? !IsDirectory(*view_, mount.what.substr(1))
-            : storage != 0 && storage != view_->StorageOf(ParentPath(*path));
+    const bool is_seen = mount.from == From::kSubvolume
+                             ? !IsDirectory(*view_, mount.what.substr(1))
+                             : storage != 0 && storage != view_->StorageOf(ParentPath(*path));
     if (!is_seen && (mount.from == From::kElsewhere || !above_))
       mounted.push_back(std::move(mount));
   };
