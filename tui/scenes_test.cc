@@ -1,5 +1,6 @@
 #include <catch2/catch_test_macros.hpp>
 
+#include "rescue/advice/node/node_testing.h"
 #include "rescue/live/local/this_node.h"
 #include "rescue/unlock/secret/age_testing.h"
 #include "tui/member_variants_testing.h"
@@ -87,7 +88,7 @@ void DressUp(const Place& place, session::Outcome& outcome) {
   facts.key_slot = 0;
   facts.boot.answer = report::BootSafety::Answer::kYes;
   facts.boot.basis = report::BootSafety::Basis::kVolume;
-  outcome.kind = &node::KindOf("constellation");
+  outcome.host = node::testing::UsualNode("constellation");
   outcome.journal_path = "var/lib/etcd.etcd-rescue on the volume";
   if (outcome.applied || outcome.undone) outcome.closed.emplace();
   // The members of a disk are not contacted.

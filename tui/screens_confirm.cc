@@ -134,8 +134,8 @@ void SayWarnings(const Model& model, Page& page) {
   for (const std::string& line : outcome.members.left_behind) std::erase(warnings, line);
   if (report::IsFull(outcome))
     warnings.emplace_back("etcd will refuse writes until space is freed");
-  if (!outcome.kind->procedures.undone_by.empty()) {
-    warnings.emplace_back(outcome.kind->procedures.undone_by);
+  if (!outcome.host.kind->procedures.undone_by.empty()) {
+    warnings.emplace_back(outcome.host.kind->procedures.undone_by);
   }
   if (!outcome.others.empty() && model.assessment.cluster.size() > 1) {
     warnings.emplace_back("only the first etcd of each disk was compared with the other disks");
@@ -143,9 +143,8 @@ void SayWarnings(const Model& model, Page& page) {
   SayAll("Warning", warnings, Style::kWarn, page);
   Steps first = report::QuotaStep(outcome);
   Append(first, outcome.full_disk);
-  if (!outcome.kind->procedures.hold_back.empty()) {
-    first.push_back({.sentence = "before you confirm",
-                     .command = procedures::HoldBack(*outcome.kind, outcome.plan->removed)});
+  if (auto command = procedures::HoldBack(outcome.host, outcome.plan->removed); !command.empty()) {
+    Append(first, procedures::WithCommand({.sentence = "before you confirm"}, std::move(command)));
   }
   page.Say(StepLines({first}));
   for (Line& line : BootLines(outcome)) {

@@ -38,7 +38,7 @@ std::vector<Steps> StepsToQuorum(const Model& model) {
   std::vector<Steps> items = {
       {{.sentence = (is_disk ? "return the disks, and start " : "start ") + NodesToStart(model)}},
       is_disk ? procedures::AfterNodesStart(
-                    *chosen.look.kind, chosen.look.supervision.starts_at_boot, chosen.member.name)
+                    chosen.look.host, chosen.look.supervision.starts_at_boot, chosen.member.name)
               : Steps(),
       RemoveMissingMembers(model)};
   std::erase(items, Steps());

@@ -2,6 +2,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 
+#include "rescue/advice/node/node_testing.h"
 #include "rescue/repair/report/next_steps.h"
 #include "rescue/repair/report/report.h"
 #include "rescue/repair/report/stored_steps.h"
@@ -62,7 +63,7 @@ TEST_CASE("TheStepsOfAKeptReportLookAsTheyDidAfterTheRescue") {
   };
   for (const node::NodeKind& kind : node::NodeKinds()) {
     CAPTURE(kind.name);
-    outcome.kind = &kind;
+    outcome.host = node::testing::UsualNode(kind.name);
     report::KeptReport kept{report::ToJson(report::Command::kApply, outcome, {})};
     CHECK(shown(report::StepsOf(kept, /*runs=*/false)) == shown(report::NextSteps(outcome)));
 

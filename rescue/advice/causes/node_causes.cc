@@ -326,7 +326,7 @@ Detected CertificateMismatch(const Situation& s) {
     Cause cause{.summary = fmt::format("etcd on {} still uses its old CA certificate.", s.name),
                 .evidence = problem->text + ", and etcd reads its CA file only at startup",
                 .steps = s.commands.restart};
-    if (!cause.steps.empty()) cause.steps.front().sentence = "restart etcd on every member";
+    if (!cause.steps.empty()) cause.steps.back().sentence = "restart etcd on every member";
     return cause;
   }
   const CertificateProblem* const problem = FindProblem(s, {Kind::kUntrusted});

@@ -7,6 +7,7 @@
 #include <cctype>
 #include <ctime>
 
+#include "rescue/advice/node/node_commands.h"
 #include "rescue/common/base/step_list.h"
 
 namespace rescue::node {
@@ -118,7 +119,7 @@ CertificateFaults CheckCertificates(const FileView& view, const Layout& layout, 
 std::vector<AddressFault> CheckCertificateAddresses(const FileView& view, const Layout& layout,
                                                     const std::vector<std::string>& peer_urls) {
   // K3s, RKE2 and k0s issue certificates for the current address when they start.
-  if (!layout.etcd || !layout.kind->home.usual.empty()) return {};
+  if (!layout.etcd || !layout.host.kind->home.usual.empty()) return {};
   struct Use {
     const char* flag;
     std::string_view role;
@@ -144,7 +145,7 @@ std::vector<AddressFault> CheckCertificateAddresses(const FileView& view, const 
     Step cure = {.sentence = fmt::format("issue {} again from the cluster's CA, and include {}",
                                          path, fmt::join(missing, ", "))};
     // `kubeadm certs renew` would copy the old addresses, and `init phase certs` keeps files that exist.
-    if (layout.kind->procedures.has_kubeadm_certificates && path.ends_with(".crt")) {
+    if (layout.host.kind->procedures.has_kubeadm_certificates && path.ends_with(".crt")) {
       const std::string stem = ShellWord(path.substr(0, path.rfind('.')));
       cure = {.command = fmt::format("mv {0}.crt {0}.crt.old && mv {0}.key {0}.key.old && kubeadm "
                                      "init phase certs etcd-{1}",
@@ -167,22 +168,14 @@ std::string Describe(const AddressFault& fault) {
                      fault.is_for_peers ? "joining members" : "clients", cure);
 }
 
-std::string RestartCommand(const NodeKind& kind) {
-  if (IsStaticPod(kind)) {
-    return kind.procedures.install.empty() ? "crictl stop $(crictl ps -q --name '^etcd$')" : "";
-  }
-  // Other ways to stop and start etcd are advice, or affect all members at once.
-  const bool is_service = !kind.unit.empty() && !kind.procedures.stop.empty();
-  return is_service ? fmt::format("{}; {}", kind.procedures.stop, kind.procedures.start) : "";
-}
-
-Steps RenewStep(const NodeKind& kind, const CertificateFaults& faults) {
+Steps RenewStep(const Node& host, const CertificateFaults& faults) {
+  const NodeKind& kind = *host.kind;
   if (faults.is_clock) {
     return {{.sentence = "set this machine's clock",
              .command = "date -s 'YYYY-MM-DD HH:MM'",
              .is_one_line = true}};
   }
-  Steps renew = kind.procedures.renew;
+  Steps renew = StepsFor(host, kind.procedures.renew);
   if (renew.empty()) {
     renew = {
         {.sentence = "renew the certificates on every member, with the tool that issued them"}};
@@ -201,10 +194,11 @@ Steps RenewStep(const NodeKind& kind, const CertificateFaults& faults) {
                       path, key)},
                  Heading(fmt::format("copy {} to every member, then", path))};
   Append(steps, std::move(renew));
-  const std::string restart = RestartCommand(kind);
+  NodeCommand restart = RestartCommand(host);
+  Append(steps, std::move(restart.lookups));
   steps.push_back(
       {.sentence = "then restart etcd on every member, because it reads its CA only at startup",
-       .command = restart,
+       .command = restart.shell,
        .action = Action::kRestart,
        .is_one_line = !restart.empty()});
   return steps;

@@ -37,10 +37,7 @@ std::vector<AddressFault> CheckCertificateAddresses(const FileView& view, const 
 // Returns the problem, its consequence and its cure as one warning.
 std::string Describe(const AddressFault& fault);
 
-// Returns the steps that remove these faults on this kind of node.
-Steps RenewStep(const NodeKind& kind, const CertificateFaults& faults);
-
-// Returns how to restart etcd on this kind of node, or an empty string if that is not known.
-std::string RestartCommand(const NodeKind& kind);
+// Returns the steps that remove these faults on this node.
+Steps RenewStep(const Node& host, const CertificateFaults& faults);
 
 }  // namespace rescue::node

@@ -8,6 +8,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 
+#include "rescue/advice/node/node_testing.h"
 #include "rescue/advice/node/volume_testing.h"
 
 namespace rescue::node {
@@ -40,8 +41,8 @@ std::string MakeCertificate(std::int64_t from, std::int64_t until, const char* n
 }
 
 // A kubeadm node whose certificates count for a year, and its CA for ten.
-struct Node : Volume {
-  Node() {
+struct TestedNode : Volume {
+  TestedNode() {
     AddMember("var/lib/etcd");
     Add("etc/kubernetes/manifests/etcd.yaml", rescue::testing::kConstellationManifest);
     Add("etc/kubernetes/pki/etcd/peer.crt", MakeCertificate(kMade, kMade + kYear));
@@ -54,11 +55,11 @@ struct Node : Volume {
 TEST_CASE("CertificatesThatCountAreNoWorthAWord") {
   CertificateFaults none;
   none.until = kMade + kYear;
-  CHECK(Node().At(kMade + kYear - 1) == none);
+  CHECK(TestedNode().At(kMade + kYear - 1) == none);
 }
 
 TEST_CASE("ACertificateThatHasEndedIsNamedWithItsDay") {
-  const Node node;
+  const TestedNode node;
   const auto faults = node.At(kMade + kYear);
   REQUIRE(faults.refused.size() == 1);
   CHECK(faults.refused[0] ==
@@ -66,13 +67,14 @@ TEST_CASE("ACertificateThatHasEndedIsNamedWithItsDay") {
   REQUIRE(faults.client_faults.size() == 1);
   CHECK(faults.client_faults[0] ==
         "the server certificate /etc/kubernetes/pki/etcd/server.crt expired on 2026-06-01");
-  CHECK(TextOf(RenewStep(KindOf("kubeadm"), faults)) ==
+  CHECK(TextOf(RenewStep(testing::UsualNode("kubeadm"), faults)) ==
         "on each control plane node: kubeadm certs renew all");
-  CHECK(TextOf(RenewStep(KindOf("k3s"), faults)) == "on each server: systemctl restart k3s");
+  CHECK(TextOf(RenewStep(testing::UsualNode("k3s"), faults)) ==
+        "on each server: systemctl restart k3s");
 }
 
 TEST_CASE("ACertificateMustBeValidForTheAddressThatEtcdWillUse") {
-  const Node node;
+  const TestedNode node;
   const auto issue = [&](const std::string& name, const char* names) {
     node.Add("etc/kubernetes/pki/etcd/" + name, MakeCertificate(kMade, kMade + kYear, names));
   };
@@ -97,14 +99,14 @@ TEST_CASE("ACertificateMustBeValidForTheAddressThatEtcdWillUse") {
 }
 
 TEST_CASE("ACaEndsForAllThatItHasSigned") {
-  const Node node;
+  const TestedNode node;
   node.Add("etc/kubernetes/pki/etcd/peer.crt", MakeCertificate(kMade, kMade + 20 * kYear));
   node.Add("etc/kubernetes/pki/etcd/server.crt", MakeCertificate(kMade, kMade + 20 * kYear));
   const auto faults = node.At(kMade + 10 * kYear);
   REQUIRE(faults.refused.size() == 1);
   CHECK(faults.refused[0].starts_with("the peer CA certificate /etc/"));
   // `kubeadm certs renew all` leaves it as it is.
-  CHECK(TextOf(RenewStep(KindOf("kubeadm"), faults)) ==
+  CHECK(TextOf(RenewStep(testing::UsualNode("kubeadm"), faults)) ==
         "openssl x509 -in /etc/kubernetes/pki/etcd/ca.crt -signkey /etc/kubernetes/pki/etcd/ca.key "
         "-days 3650 -out /etc/kubernetes/pki/etcd/ca.crt.new && mv "
         "/etc/kubernetes/pki/etcd/ca.crt.new /etc/kubernetes/pki/etcd/ca.crt\n"
@@ -112,7 +114,7 @@ TEST_CASE("ACaEndsForAllThatItHasSigned") {
         "on each control plane node: kubeadm certs renew all\n"
         "then restart etcd on every member, because it reads its CA only at startup: "
         "crictl stop $(crictl ps -q --name '^etcd$')");
-  CHECK(TextOf(RenewStep(KindOf("k3s"), faults)).starts_with("renew the CA first"));
+  CHECK(TextOf(RenewStep(testing::UsualNode("k3s"), faults)).starts_with("renew the CA first"));
   // One that was replaced may stay beside its successor.
   node.Add("etc/kubernetes/pki/etcd/ca.crt",
            MakeCertificate(kMade, kMade + 10 * kYear) + MakeCertificate(kMade, kMade + 20 * kYear));
@@ -120,19 +122,19 @@ TEST_CASE("ACaEndsForAllThatItHasSigned") {
 }
 
 TEST_CASE("AClockThatWentBackIsSetAndNothingIsRenewed") {
-  const auto faults = Node().At(5);
+  const auto faults = TestedNode().At(5);
   CHECK(faults.is_clock);
   REQUIRE(faults.refused.size() == 2);
   CHECK(faults.refused[0] ==
         "the peer certificate /etc/kubernetes/pki/etcd/peer.crt is not valid until 2025-06-01, but "
         "the "
         "date on this machine is 1970-01-01");
-  CHECK(TextOf(RenewStep(KindOf("kubeadm"), faults))
+  CHECK(TextOf(RenewStep(testing::UsualNode("kubeadm"), faults))
             .starts_with("set this machine's clock: date -s "));
 }
 
 TEST_CASE("ACertificateThatCannotBeReadIsNoReasonToRefuse") {
-  const Node node;
+  const TestedNode node;
   node.Add("etc/kubernetes/pki/etcd/peer.crt", "-----BEGIN CERTIFICATE-----\n");
   const auto faults = node.At(kMade);
   CHECK(faults.refused.empty());

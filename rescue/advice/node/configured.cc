@@ -2,6 +2,7 @@
 
 #include <ranges>
 
+#include "rescue/advice/node/node_commands.h"
 #include "rescue/advice/node/unconfigured.h"
 #include "rescue/advice/node/unit.h"
 
@@ -77,51 +78,51 @@ class ConfigurationReader {
     const bool is_less =
         !row.needs.front().empty() && files.Find("/etc") && !HasOneOf(files, row.needs);
     if (is_another || is_less) return;
-    const NodeKind& service = WithUnit(row, FindUnit(files, row));
-    const std::string home = FindHome(files, service);
-    const NodeKind& at_home = WithHome(service, home);
+    const Node host = ReadDistribution(files, row);
+    const bool is_moved = host.home.value != row.home.usual;
     auto places = UsualDirectories(files, row);
     if (!result_.elsewhere && row.places.empty() && places.empty()) NoteHiddenDefault(files, row);
     const bool is_known = std::ranges::all_of(
         places, [&](const std::string& path) { return compat::Contains(looked_, path); });
-    if (is_known && !places.empty() && home.empty()) return;
+    if (is_known && !places.empty() && !is_moved) return;
     std::ranges::copy(places, std::back_inserter(looked_));
 
-    Said found = ReadEtcd(files, at_home);
-    const NodeKind& kind = found.kind != nullptr ? *found.kind : at_home;
-    if (found.data_directory.empty() && !home.empty()) found.data_directory = kind.data_directory;
-    if (!found.data_directory.empty()) return AddNamed(files, kind, found, places);
+    Said found = ReadEtcd(files, host);
+    if (found.data_directory.empty() && is_moved) {
+      found.data_directory = host.PathOf(row.data_directory);
+    }
+    if (!found.data_directory.empty()) return AddNamed(files, found, places);
     for (const std::string& candidate : found.candidates) {
       const auto path = files.PathOf(candidate);
       if (path && !compat::Contains(places, *path)) places.push_back(*path);
     }
-    for (const std::string& path : places) AddDefault(files, kind, found, path, has_sign);
+    for (const std::string& path : places) AddDefault(files, found, path, has_sign);
   }
 
   // People give etcd's pod or service any name, and run several beside each other.
   void LookForOthers() {
     const NodeFiles files(view_, KindOf("kubeadm"), above_, result_.mounted);
-    std::vector<const NodeKind*> kinds;
+    std::vector<Node> hosts;
     for (const DataDirectory& entry : result_.entries) {
       const Layout& one = entry.layout;
       if (!IsNamedInUse(entry) || !one.etcd || one.manifest.empty()) continue;
-      if (one.kind->form != ManifestForm::kPod) continue;
-      std::ranges::copy(OtherPods(files, *one.kind, *one.etcd), std::back_inserter(kinds));
+      if (one.host.kind->form != ManifestForm::kPod) continue;
+      std::ranges::copy(OtherPods(files, one.host, *one.etcd), std::back_inserter(hosts));
     }
     for (const std::string& service : OtherServices(files, /*all=*/!Has(IsNamedInUse))) {
-      kinds.push_back(&WithUnit(KindOf("service"), service));
+      hosts.emplace_back(NodeOfKind(KindOf("service"))).unit.value = service;
     }
-    for (const NodeKind* const kind : kinds) {
-      const Said found = ReadEtcd(files, *kind);
+    for (const Node& host : hosts) {
+      const Said found = ReadEtcd(files, host);
       if (found.data_directory.empty()) {
         NoteFaults(found);
       } else {
-        AddNamed(files, *kind, found, {});
+        AddNamed(files, found, {});
       }
     }
     const bool is_all = !Has(IsNamedInUse);
     for (const Said& found : ReadContainers(files, is_all)) {
-      if (found.manifest) AddNamed(files, *found.kind, found, {});
+      if (found.manifest) AddNamed(files, found, {});
       for (DataDirectory& entry : result_.entries | std::views::filter(IsDefaultInUse)) {
         std::ranges::copy(found.warnings, std::back_inserter(entry.layout.unread));
       }
@@ -142,7 +143,7 @@ class ConfigurationReader {
       const std::string& path = used.layout.data_directory;
       for (DataDirectory& other : result_.entries) {
         if (IsDefaultInUse(other) && !other.layout.etcd &&
-            After(used.layout.kind->data_directory, other.layout.kind->data_directory)) {
+            After(used.layout.host.kind->data_directory, other.layout.host.kind->data_directory)) {
           SetAside(other);
           other.layout.instead = path;
         }
@@ -161,40 +162,40 @@ class ConfigurationReader {
   }
 
   // No file names a directory for this etcd, so it uses the default, unless a file is unreadable.
-  void AddDefault(const NodeFiles& files, const NodeKind& kind, const Said& found,
-                  const std::string& path, bool has_sign) {
-    Layout layout = MakeLayout(path, files, kind, found);
+  void AddDefault(const NodeFiles& files, const Said& found, const std::string& path,
+                  bool has_sign) {
+    Layout layout = MakeLayout(path, files, found);
     NoteFaults(found);
     if (HoldsMember(view_, path))
       return Add(Role::kInUse, Evidence::kUsualPlace, std::move(layout));
     if (!found.faults.empty()) return Add(Role::kVacant, Evidence::kUsualPlace, std::move(layout));
     const bool is_enabled = IsStarted(files, layout);
-    const bool is_awaited = is_enabled || has_sign || ReadUnit(files, kind.unit);
+    const bool is_awaited = is_enabled || has_sign || ReadUnit(files, found.host.unit.value);
     Add(is_awaited ? Role::kAwaited : Role::kVacant, Evidence::kUsualPlace, std::move(layout),
         is_enabled);
-    if (has_sign) AddAbsent(nullptr, kind.data_directory, files, kind, found);
+    if (has_sign) AddAbsent(nullptr, found.host.kind->data_directory, files, found);
   }
 
   // A file names the directory of this etcd, so it does not use the default `places`.
-  void AddNamed(const NodeFiles& files, const NodeKind& kind, const Said& found,
-                const std::vector<std::string>& places) {
+  void AddNamed(const NodeFiles& files, const Said& found, const std::vector<std::string>& places) {
     const auto path = files.PathOf(found.data_directory);
     const bool is_there = path && found.covered_by.empty() && HoldsMember(view_, *path);
     for (const std::string& place : places) {
       if (place == path) continue;
-      Layout layout = MakeLayout(place, files, kind, found);
+      Layout layout = MakeLayout(place, files, found);
       if (is_there) layout.instead = *path;
       Add(HoldsMember(view_, place) ? Role::kSetAside : Role::kVacant, Evidence::kOtherConfigured,
           std::move(layout));
     }
-    if (!is_there) return AddWithoutData(files, kind, found);
-    Add(Role::kInUse, Evidence::kConfiguration, MakeLayout(*path, files, kind, found));
+    if (!is_there) return AddWithoutData(files, found);
+    Add(Role::kInUse, Evidence::kConfiguration, MakeLayout(*path, files, found));
   }
 
-  void AddWithoutData(const NodeFiles& files, const NodeKind& kind, const Said& found) {
+  void AddWithoutData(const NodeFiles& files, const Said& found) {
+    const NodeKind& kind = *found.host.kind;
     const bool is_only_etcd = !Has(IsNamedInUse);
     for (DataDirectory& entry : result_.entries) {
-      const bool is_its_default = entry.layout.kind->data_directory == kind.data_directory;
+      const bool is_its_default = entry.layout.host.kind->data_directory == kind.data_directory;
       if (is_only_etcd && IsDefaultInUse(entry) && !entry.layout.etcd && is_its_default) {
         SetAside(entry);
       }
@@ -204,18 +205,18 @@ class ConfigurationReader {
                           ? files.PathOf(found.data_directory)
                           : NodeFiles(view_, kind, above_).PathOf(found.data_directory);
     if (path) {
-      Layout layout = MakeLayout(*path, files, kind, found);
+      Layout layout = MakeLayout(*path, files, found);
       if (mount != nullptr) layout.covered_by = mount->what;
       const bool is_hidden = found.is_started_first || !layout.covered_by.empty();
       const bool is_enabled = IsStarted(files, layout);
       Add(is_hidden ? Role::kNotMounted : Role::kAwaited, Evidence::kConfiguration,
           std::move(layout), is_enabled);
     }
-    AddAbsent(mount, found.data_directory, files, kind, found);
+    AddAbsent(mount, found.data_directory, files, found);
     std::string why = path ? "" : "; the data directory is not on this volume";
     if (found.is_started_first) {
       why = fmt::format("; files inside a container are visible only while it is running: {}",
-                        kind.procedures.start);
+                        HowToStart(found.host).command.shell);
     } else if (mount != nullptr) {
       why = fmt::format("; the node mounts {} at {}", Printable(mount->what), mount->at);
     } else if (!found.covered_by.empty()) {
@@ -244,13 +245,13 @@ class ConfigurationReader {
   // What is mounted there has the data; null: nothing says what that is. Several rows read the same
   // manifest: the first counts.
   void AddAbsent(const NodeMount* mount, std::string_view data_directory, const NodeFiles& files,
-                 const NodeKind& kind, const Said& found) {
+                 const Said& found) {
     const auto there = [&](std::string_view path) {
       return std::string(After(NormalPath(path), mount == nullptr ? "/" : mount->at).value_or(""));
     };
     const std::string path = there(data_directory);
     if (compat::Contains(result_.absent, path, &Layout::data_directory)) return;
-    Layout& layout = result_.absent.emplace_back(MakeLayout(path, files, kind, found));
+    Layout& layout = result_.absent.emplace_back(MakeLayout(path, files, found));
     if (mount != nullptr) layout.covered_by = mount->what;
     if (!layout.log_named.empty()) layout.log_directory = there(layout.log_named);
   }
@@ -264,8 +265,9 @@ class ConfigurationReader {
 
   // Whether kubelet or systemd is going to start this etcd.
   static bool IsStarted(const NodeFiles& files, const Layout& layout) {
-    return layout.etcd && (IsStaticPod(*layout.kind) ? !layout.is_manifest_moved
-                                                     : IsEnabled(files, layout.kind->unit));
+    return layout.etcd &&
+           (IsStaticPod(*layout.host.kind) ? !layout.host.moved_manifest.is_known()
+                                           : IsEnabled(files, layout.host.unit.value));
   }
 
   void Add(Role role, Evidence evidence, Layout layout, bool is_enabled = false) {
@@ -303,12 +305,12 @@ Layout DescribeDirectory(const Configured& configured, const FileView& view,
     if (entry.evidence == Evidence::kOtherConfigured) continue;
     if (ParentPath(used.data_directory) != ParentPath(path)) continue;
     // K3s, RKE2 and k0s use a fixed directory, also if no file names it or it is empty.
-    if (IsNamedInUse(entry) || !used.kind->home.usual.empty()) {
-      layout.kind = used.kind;
+    if (IsNamedInUse(entry) || !used.host.kind->home.usual.empty()) {
+      layout.host = used.host;
       layout.instead = used.data_directory;
       break;
     }
-    if (MayBeUsedInstead(path, entry)) layout.kind = used.kind;
+    if (MayBeUsedInstead(path, entry)) layout.host = used.host;
   }
   return layout;
 }
@@ -319,7 +321,7 @@ void TakeUnread(const Configured& configured, Layout& layout) {
     const Layout& other = entry.layout;
     const bool is_unread = !other.faults.empty() || (!other.etcd && !other.unread.empty());
     if (entry.evidence != Evidence::kUsualPlace || !is_unread || !layout.manifest.empty()) continue;
-    layout.kind = other.kind;
+    layout.host = other.host;
     layout.manifest = other.manifest;
     layout.unread = other.unread;
     return;

@@ -28,8 +28,7 @@ void AddEntry(DataDirectory entry, std::vector<DataDirectory>& entries);
 const DataDirectory* FindEntry(const std::vector<DataDirectory>& entries, std::string_view path);
 
 // Returns the layout of the directory `path`, for the etcd that `found` describes (layout.cc).
-Layout MakeLayout(std::string path, const NodeFiles& files, const NodeKind& kind,
-                  const Said& found);
+Layout MakeLayout(std::string path, const NodeFiles& files, const Said& found);
 // Returns the error for a search that has looked in `where` (volume_layout.cc).
 Error NoDataDirectory(std::string_view where, std::string_view why = {});
 

@@ -8,6 +8,11 @@
 namespace rescue::node {
 namespace {
 
+struct ContainerName {
+  std::string runtime;  // the client that reaches it, such as "docker"
+  std::string name;
+};
+
 // Later files override earlier ones (containers-storage.conf(5)).
 std::string FindPodmanRoot(const NodeFiles& files) {
   std::vector<std::string> paths = {"/usr/share/containers/storage.conf",
@@ -160,8 +165,8 @@ class Containers {
   }
 
   // Returns the new entry, or null if the container is not a wanted etcd.
-  Said* Take(const Container& identity, const std::string& path, const Json& container) {
-    const auto& [program, name] = identity;
+  Said* Take(const ContainerName& identity, const std::string& path, const Json& container) {
+    const std::string& name = identity.name;
     if (IsKubelets(name) || (!named_.empty() && name != named_)) return nullptr;
     const Json& process = container.at("process");
     auto command = process.at("args").get<std::vector<std::string>>();
@@ -178,8 +183,9 @@ class Containers {
     Said said;
     said.path = files_.Find(path).value_or("");
     said.user = UserOf(container);
-    said.container = identity;
-    said.kind = &WithPath(WithPath(KindOf("container"), "docker", program), "CONTAINER", name);
+    said.host = NodeOfKind(KindOf("container"));
+    said.host.runtime = {identity.runtime, files_.Shown(said.path)};
+    said.host.container = {name, files_.Shown(said.path)};
     Manifest& etcd = said.manifest.emplace(
         ManifestOf(command, variables, fmt::format("container {}", Printable(name))));
     etcd.directory = process.value("cwd", "");

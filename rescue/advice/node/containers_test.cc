@@ -58,7 +58,7 @@ TEST_CASE("AUserNamespaceMovesDockersRootAndChangesTheOwner") {
   const Said own = ReadOnlyContainer(rootless);
   CHECK(own.data_directory == "/home/ann/.local/share/docker/volumes/v/_data");
   CHECK(own.user == EtcdUser{"101000", 101000, 1000});
-  CHECK(own.container.runtime == "docker --host unix:///run/user/1000/docker.sock");
+  CHECK(own.host.runtime.value == "docker --host unix:///run/user/1000/docker.sock");
 }
 
 TEST_CASE("AContainerMayHaveOnlyAPartOfAVolume") {
@@ -91,7 +91,8 @@ TEST_CASE("TheVolumeInAUnitsCommandIsWhereDockerHasIt") {
              "[Service]\nExecStart=/bin/docker run --mount src=v,dst=/d,volume-subpath=m1 "
              "etcd:v3.5.9 --data-dir=/d\n");
   const auto view = volume.View();
-  const Said said = ReadEtcd(NodeFiles(*view, KindOf("service"), ""), KindOf("service"));
+  const Said said =
+      ReadEtcd(NodeFiles(*view, KindOf("service"), ""), NodeOfKind(KindOf("service")));
   CHECK(said.data_directory == "/big/volumes/v/_data/m1");
   CHECK(said.covered_by == "/dev/sdz1");
 }

@@ -64,7 +64,7 @@ TEST_CASE("K3sAdvertisesTheAddressThatItListensOn") {
 TEST_CASE("TheArgumentsOfMicroK8sUseTheVariablesOfItsSnap") {
   const Layout layout = LayoutWithoutData(
       {{"var/snap/microk8s/current/args/etcd", "--data-dir=${SNAP_COMMON}/other\n"}});
-  CHECK(layout.kind->name == "microk8s");
+  CHECK(layout.host.kind->name == "microk8s");
   CHECK(layout.data_directory == "var/snap/microk8s/common/other");
 }
 

@@ -31,8 +31,8 @@ constexpr std::string_view kMovedTo[] = {
 
 // kubelet starts a pod from every file of its folder, whatever it is called.
 void ReadFolder(const NodeFiles& files, const NodeKind& kind, Said& said) {
-  const std::string folder = ParentPath(kind.manifest);
-  const std::string usual = LastName(kind.manifest);
+  const std::string folder = ParentPath(said.host.manifest.value);
+  const std::string usual = LastName(said.host.manifest.value);
   for (const std::string& name : files.Names(folder)) {
     const bool is_called_so = name.find("etcd") != std::string::npos;
     if (name == usual || name.starts_with('.') || (said.manifest && !is_called_so)) continue;
@@ -46,7 +46,8 @@ void ReadFolder(const NodeFiles& files, const NodeKind& kind, Said& said) {
       said.path = files.Find(node_path).value_or("");
       said.manifest = *std::move(other);
       const auto row = std::ranges::find(NodeKinds(), node_path, &NodeKind::manifest);
-      said.kind = row != NodeKinds().end() ? &*row : &WithPath(kind, "/" + usual, "/" + name);
+      if (row != NodeKinds().end()) said.host.kind = &*row;
+      said.host.manifest = {node_path, files.Shown(said.path)};
     } else if (PeerPortOf(*other) == PeerPortOf(*said.manifest) &&
                (other->data_dir != said.manifest->data_dir ||
                 other->mounts != said.manifest->mounts)) {
@@ -56,6 +57,22 @@ void ReadFolder(const NodeFiles& files, const NodeKind& kind, Said& said) {
                       Printable(node_path), Printable(other->data_dir)));
     }
   }
+}
+
+// Returns the node's path of the directory `place` of the view, which matches `pattern`.
+std::string NodePathOf(std::string_view pattern, std::string_view place) {
+  if (!pattern.ends_with("/*")) return std::string(pattern);
+  // Only the last names of a pattern are wildcards.
+  return JoinPath(NodePathOf(ParentPath(pattern), ParentPath(place)), LastName(place));
+}
+
+// `path` is in the view, and its directory matches the pattern `folder`.
+void TakeMovedManifest(const NodeFiles& files, std::string_view folder, const std::string& path,
+                       Manifest manifest, Said& said) {
+  said.path = path;
+  said.manifest = std::move(manifest);
+  said.host.moved_manifest = {JoinPath(NodePathOf(folder, ParentPath(path)), LastName(path)),
+                              files.Shown(path)};
 }
 
 // A manifest that was put aside as "etcd.yaml.bak", say. Where several name different directories,
@@ -71,8 +88,7 @@ void ReadRenamed(const NodeFiles& files, const NodeKind& kind, Said& said) {
         if (!manifest || manifest->data_dir.empty()) continue;
         const std::string data = HostPath(*manifest, manifest->data_dir).value_or("");
         named.try_emplace(data, fmt::format("{} specifies {}", files.Shown(path), data));
-        said.path = path;
-        said.manifest = *std::move(manifest);
+        TakeMovedManifest(files, folder, path, *std::move(manifest), said);
       }
     }
   }
@@ -80,6 +96,7 @@ void ReadRenamed(const NodeFiles& files, const NodeKind& kind, Said& said) {
   std::ranges::copy(std::views::keys(named), std::back_inserter(said.candidates));
   said.path.clear();
   said.manifest.reset();
+  said.host.moved_manifest = {};
   said.warnings.push_back(
       fmt::format("cannot determine which data directory etcd uses: {}",
                   Printable(fmt::format("{}", fmt::join(std::views::values(named), ", ")))));
@@ -98,7 +115,7 @@ void ReadSettings(const NodeFiles& files, Said& said) {
     if (!pod || !manifest) continue;
     said.path = files.Find(node_path).value_or("");
     said.manifest = *std::move(manifest);
-    said.kind = &KindOf("eks-anywhere");
+    said.host = NodeOfKind(KindOf("eks-anywhere"));
   }
 }
 
@@ -140,48 +157,55 @@ void ReadService(const NodeFiles& files, std::string_view service, Said& said) {
   said.manifest = std::move(manifest);
 }
 
-void ReadPod(const NodeFiles& files, const NodeKind& row, Said& said) {
+// Sets the directory from which kubelet reads static pods, and the manifest's path in it.
+void FindManifestDirectory(const NodeFiles& files, Node& host) {
   const Unit kubelet = ReadUnit(files, "kubelet").value_or(Unit());
   const std::string named = ValueOf(kubelet.command, "--config");
-  std::string folder =
-      SettingIn(files, named.empty() ? "/var/lib/kubelet/config.yaml" : named, "--staticPodPath");
+  const std::string settings = named.empty() ? "/var/lib/kubelet/config.yaml" : named;
+  std::string folder = SettingIn(files, settings, "--staticPodPath");
   if (folder.empty()) folder = ValueOf(kubelet.command, "--pod-manifest-path");
-  const NodeKind& kind =
-      WithPath(row, ParentPath(row.manifest), folder.empty() ? folder : NormalPath(folder));
-  said.kind = &kind;
-  TakeFile(files, kind.manifest, kind, said);
+  folder = folder.empty() ? ParentPath(host.manifest.value) : NormalPath(folder);
+  host.manifest.value = JoinPath(folder, LastName(host.manifest.value));
+  host.manifest_directory.value = folder;
+  if (const auto path = files.Find(folder)) host.manifest_directory.source = files.Shown(*path);
+}
+
+void ReadMovedManifest(const NodeFiles& files, const NodeKind& kind, Said& said) {
+  for (const std::string_view folder : kMovedTo) {
+    const std::string pattern = JoinPath(folder, LastName(said.host.manifest.value));
+    auto manifest = ReadNodeFile(files, pattern, kind.form);
+    const auto path = files.Find(pattern);
+    if (manifest && path)
+      return TakeMovedManifest(files, folder, *path, *std::move(manifest), said);
+  }
+  ReadRenamed(files, kind, said);
+}
+
+void ReadPod(const NodeFiles& files, const NodeKind& kind, Said& said) {
+  FindManifestDirectory(files, said.host);
+  const std::string usual = said.host.manifest.value;
+  TakeFile(files, usual, kind, said);
   ReadFolder(files, kind, said);
-  for (const std::string_view other : kMovedTo) {
-    if (!said.path.empty()) return;
-    const std::string node_path = fmt::format("{}/{}", other, LastName(kind.manifest));
-    auto manifest = ReadNodeFile(files, node_path, kind.form);
-    if (!manifest) continue;
-    said.is_manifest_moved = true;
-    said.path = files.Find(node_path).value_or("");
-    said.manifest = *std::move(manifest);
-  }
-  if (said.path.empty()) {
-    ReadRenamed(files, kind, said);
-    said.is_manifest_moved = !said.path.empty();
-  }
+  if (said.path.empty()) ReadMovedManifest(files, kind, said);
+  if (!said.path.empty()) said.host.manifest.source = files.Shown(said.path);
   if (said.path.empty()) ReadSettings(files, said);
   // A control plane whose etcd is a service beside it.
   if (said.path.empty() && files.Find("/etc/kubernetes/admin.conf")) {
     ReadService(files, "etcd", said);
-    if (said.manifest) said.kind = &KindOf("service");
+    if (said.manifest) said.host = NodeOfKind(KindOf("service"));
     if (said.warnings.empty() && !said.manifest) {
-      said.warnings.push_back(fmt::format(
-          "{} does not exist, so the data directory that etcd uses is unknown", kind.manifest));
+      said.warnings.push_back(
+          fmt::format("{} does not exist, so the data directory that etcd uses is unknown", usual));
     }
   }
 }
 
 // What the distribution's etcd gets beside its own configuration, which is written at each start.
-void FollowDistribution(const NodeFiles& files, const NodeKind& kind, const ProgramSettings& told,
-                        Said& said) {
+void FollowDistribution(const NodeFiles& files, const ProgramSettings& told, Said& said) {
+  const NodeKind& kind = *said.host.kind;
   Manifest& manifest = *said.manifest;
   // RKE2 runs it as a pod: its mounts lead from the log's name to its place.
-  const std::string home = ParentPath(ParentPath(ParentPath(kind.data_directory)));
+  const std::string& home = said.host.home.value;
   if (auto pod = ReadNodeFile(files, home + "/agent/pod-manifests/etcd.yaml", ManifestForm::kPod)) {
     manifest.mounts = std::move(pod->mounts);
   }
@@ -200,12 +224,21 @@ void FollowDistribution(const NodeFiles& files, const NodeKind& kind, const Prog
 }
 
 // A container that was found has its own restart policy and user.
-void ReadSupervisor(const NodeFiles& files, const NodeKind& kind, Said& said) {
-  if (said.is_manifest_moved) {
+void ReadSupervisor(const NodeFiles& files, Said& said) {
+  Node& host = said.host;
+  const NodeKind& kind = *host.kind;
+  const bool has_unit = !host.unit.value.empty();
+  // A package's file of settings shows that its unit is installed.
+  if (has_unit && kind.form == ManifestForm::kVariables && !kind.manifest.empty() &&
+      files.Find(kind.manifest)) {
+    host.unit.source = kind.manifest;
+  }
+  if (host.moved_manifest.is_known()) {
     said.supervision = {Fact::No(), Fact::No()};
   } else if (IsStaticPod(kind) && said.manifest) {
     said.supervision = {Fact::Yes(), Fact::Yes()};
-  } else if (const auto unit = ReadUnit(files, kind.unit.empty() ? kind.log.journal : kind.unit)) {
+  } else if (const auto unit = ReadUnit(files, has_unit ? host.unit.value : kind.log.journal)) {
+    if (has_unit) host.unit.source = unit->path;
     said.supervision = unit->supervision;
     // The unit's user may only be the one who starts a container.
     const bool is_container = said.manifest && !said.manifest->mounts.empty();
@@ -214,7 +247,8 @@ void ReadSupervisor(const NodeFiles& files, const NodeKind& kind, Said& said) {
       return compat::Contains(kContainerClients, LastName(word));
     });
     if (runtime != unit->command.end() && !unit->container.empty()) {
-      said.container = {LastName(*runtime), unit->container};
+      host.runtime = {LastName(*runtime), unit->path};
+      host.container = {unit->container, unit->path};
     }
   }
 }
@@ -234,34 +268,67 @@ std::vector<std::string> HostsIn(std::string_view list) {
   return hosts;
 }
 
+// K3s may be installed under another name (INSTALL_K3S_NAME).
+NodeField FindUnit(const NodeFiles& files, const Node& host) {
+  const std::string& usual = host.unit.value;
+  if (const auto unit = ReadUnit(files, usual)) return {usual, unit->path};
+  for (const std::string& name : files.Names(kServices)) {
+    const std::string service = name.substr(0, name.rfind(".service"));
+    if (service == name || !name.starts_with(usual + "-")) continue;
+    const auto unit = ReadUnit(files, service);
+    if (unit && compat::Contains(unit->command, "server")) return {service, unit->path};
+  }
+  return host.unit;
+}
+
 }  // namespace
 
-Said ReadEtcd(const NodeFiles& files, const NodeKind& kind) {
+Node ReadDistribution(const NodeFiles& files, const NodeKind& kind) {
+  Node host = NodeOfKind(kind);
+  const Home& home = kind.home;
+  if (home.usual.empty()) return host;
+  host.unit = FindUnit(files, host);
+  const ProgramSettings told(files, host);
+  const std::string source = fmt::format("the settings of {}", LastName(host.unit.value));
+  if (!told.Config().empty()) host.settings = {told.Config(), source};
+  if (const std::string moved = told.Find(home.flag, home.letter, home.variable); !moved.empty()) {
+    TakeHome(host, {NormalPath(moved), source});
+  } else if (files.Find(home.usual)) {
+    host.home.source = "the directory itself";
+  }
+  return host;
+}
+
+Said ReadEtcd(const NodeFiles& files, const Node& host) {
+  const NodeKind& kind = *host.kind;
   Said said;
+  said.host = host;
   const bool is_distribution = !kind.home.usual.empty();
-  const ProgramSettings told(files, kind);
+  const ProgramSettings told(files, host);
   told.ReportFaults(said);
   if (!kind.log.flag.empty()) said.log_file = told.Find(kind.log.flag, "", "");
   said.without_etcd = FindSettingWithoutEtcd(told, kind);
   said.member_hosts =
       HostsIn(told.Find(kind.members.flag, kind.members.letter, kind.members.variable));
-  std::string manifest_path(kind.manifest);
+  std::string manifest_path = host.manifest.value;
   if (kind.form == ManifestForm::kK0s && !told.Config().empty()) manifest_path = told.Config();
   // Several kinds call their unit etcd; what it reads tells them apart.
   if (!kind.unit.empty() && !is_distribution &&
       (kind.manifest.empty() || files.Find(manifest_path))) {
-    ReadService(files, kind.unit, said);
+    ReadService(files, host.unit.value, said);
   }
   if (!said.manifest && kind.manifest.empty()) {
     // Where the service is called so, its container is, too.
-    const bool is_called_etcd = kind.container == "etcd" || kind.unit == "etcd";
+    const bool is_called_etcd = kind.container == "etcd" || host.unit.value == "etcd";
     auto found = is_called_etcd ? ReadContainers(files, /*all=*/true, "etcd") : std::vector<Said>();
     for (Said& one : found) {
       if (!one.manifest) continue;
       AddFaults(said.faults, one);
+      const Node container = std::exchange(one.host, host);
       said = std::move(one);
+      said.host.runtime = container.runtime;
+      said.host.container = container.container;
     }
-    said.kind = nullptr;
   } else if (!said.manifest && kind.form == ManifestForm::kPod) {
     ReadPod(files, kind, said);
   } else if (!said.manifest) {
@@ -269,8 +336,9 @@ Said ReadEtcd(const NodeFiles& files, const NodeKind& kind) {
     const auto faults = said.faults;
     TakeFile(files, manifest_path, kind, said);
     if (is_distribution && kind.form == ManifestForm::kYaml) said.faults = faults;
+    if (!said.path.empty()) said.host.manifest = {manifest_path, files.Shown(said.path)};
   }
-  ReadSupervisor(files, said.kind != nullptr ? *said.kind : kind, said);
+  ReadSupervisor(files, said);
   if (!said.manifest) return said;
   const Variables& addresses = said.manifest->addresses;
   if (const auto named = addresses.find(std::string(kind.members.variable));
@@ -281,22 +349,21 @@ Said ReadEtcd(const NodeFiles& files, const NodeKind& kind) {
     said.without_etcd = fmt::format("{} has {}", manifest_path, said.manifest->other_datastore);
   }
   FollowConfigFile(files, said);
-  if (is_distribution) FollowDistribution(files, kind, told, said);
+  if (is_distribution) FollowDistribution(files, told, said);
   // Its configuration lies in the data directory, and may still name a former place; k0s' does not.
   if (!is_distribution || kind.form == ManifestForm::kK0s) FollowMounts(said);
   return said;
 }
 
-std::vector<const NodeKind*> OtherPods(const NodeFiles& files, const NodeKind& kind,
-                                       const Manifest& etcd) {
-  std::vector<const NodeKind*> pods;
-  const std::string folder = ParentPath(kind.manifest);
-  const std::string own = LastName(kind.manifest);
+std::vector<Node> OtherPods(const NodeFiles& files, const Node& host, const Manifest& etcd) {
+  std::vector<Node> pods;
+  const std::string folder = ParentPath(host.manifest.value);
+  const std::string own = LastName(host.manifest.value);
   for (const std::string& name : files.Names(folder)) {
     if (name == own || !name.starts_with("etcd")) continue;
-    const auto other = ReadNodeFile(files, fmt::format("{}/{}", folder, name), kind.form);
+    const auto other = ReadNodeFile(files, JoinPath(folder, name), host.kind->form);
     if (other && PeerPortOf(*other) != PeerPortOf(etcd)) {
-      pods.push_back(&WithPath(kind, "/" + own, "/" + name));
+      pods.emplace_back(NodeOfKind(*host.kind)).manifest.value = JoinPath(folder, name);
     }
   }
   return pods;
@@ -326,26 +393,6 @@ std::vector<std::string> OtherServices(const NodeFiles& files, bool all) {
     }
   }
   return services;
-}
-
-std::string FindUnit(const NodeFiles& files, const NodeKind& kind) {
-  if (kind.home.usual.empty() || ReadUnit(files, kind.unit)) return {};
-  for (const std::string& name : files.Names(kServices)) {
-    const std::string service = name.substr(0, name.rfind(".service"));
-    if (service == name || !name.starts_with(fmt::format("{}-", kind.unit))) continue;
-    const auto unit = ReadUnit(files, service);
-    if (unit && compat::Contains(unit->command, "server")) return service;
-  }
-  return {};
-}
-
-std::string FindHome(const NodeFiles& files, const NodeKind& kind) {
-  const Home& home = kind.home;
-  if (home.usual.empty()) return {};
-  const std::string found =
-      ProgramSettings(files, kind).Find(home.flag, home.letter, home.variable);
-  const std::string directory = found.empty() ? found : NormalPath(found);
-  return directory == home.usual ? "" : directory;
 }
 
 }  // namespace rescue::node

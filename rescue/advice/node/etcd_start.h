@@ -11,12 +11,10 @@ struct Said {
   std::string data_directory;           // on the node; "": it does not say
   std::vector<std::string> candidates;  // the same, where files name different ones
   std::vector<std::string> warnings;
-  const NodeKind* kind = nullptr;  // where it is another one than was asked about
+  Node host;  // its kind may be another one than was asked about
   Supervision supervision;
-  Container container;
   std::optional<EtcdUser> user;
-  bool is_manifest_moved = false;  // out of kubelet's directory
-  bool is_started_first = false;   // a container's own files that are there only while it runs
+  bool is_started_first = false;  // a container's own files that are there only while it runs
   // As in Layout.
   std::vector<ConfigurationFault> faults;
   std::string covered_by;
@@ -24,12 +22,15 @@ struct Said {
   std::vector<std::string> member_hosts;
   std::string log_file;
 };
-Said ReadEtcd(const NodeFiles& files, const NodeKind& kind);
+
+// Returns a node of this kind, with the unit and the home that a distribution's files show.
+Node ReadDistribution(const NodeFiles& files, const NodeKind& kind);
+
+Said ReadEtcd(const NodeFiles& files, const Node& host);
 
 // Static pods that start further etcds beside this one, for events; each is the same kind of node
 // with another manifest.
-std::vector<const NodeKind*> OtherPods(const NodeFiles& files, const NodeKind& kind,
-                                       const Manifest& etcd);
+std::vector<Node> OtherPods(const NodeFiles& files, const Node& host, const Manifest& etcd);
 
 // Services that start etcd and that no kind of node has, by their names: "etcd3", "etcd@main". Those
 // that are not switched on count only where `all` are wanted.
@@ -38,12 +39,5 @@ std::vector<std::string> OtherServices(const NodeFiles& files, bool all);
 // Etcds that somebody starts with Docker or Podman, each with its own commands; what could not be
 // read is a warning without a manifest. Those that do not run count only where `all` are wanted.
 std::vector<Said> ReadContainers(const NodeFiles& files, bool all, std::string_view named = {});
-
-// The service of a distribution that was installed under another name, as INSTALL_K3S_NAME does it;
-// "" where it has its own.
-std::string FindUnit(const NodeFiles& files, const NodeKind& kind);
-
-// Where the distribution's own directory is now; "" where it always is.
-std::string FindHome(const NodeFiles& files, const NodeKind& kind);
 
 }  // namespace rescue::node

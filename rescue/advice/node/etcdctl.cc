@@ -1,10 +1,15 @@
 #include "rescue/advice/node/etcdctl.h"
 
 #include "rescue/advice/node/address.h"
-#include "rescue/common/base/command.h"
+#include "rescue/advice/node/node_commands.h"
 
 namespace rescue::node {
 namespace {
+
+constexpr std::string_view kInstallCrictl =
+    "crictl is not installed: get it from the package or the release of cri-tools";
+constexpr std::string_view kInstallEtcdctl =
+    "etcdctl is not installed: get it from the etcd release of the same version";
 
 // What etcdctl tries by itself.
 bool IsUsual(std::string_view url) {
@@ -26,25 +31,17 @@ std::string LocalUrl(const std::vector<std::string>& urls) {
   return {};
 }
 
-}  // namespace
-
-const NodeKind& WithArguments(const NodeKind& kind, const Manifest& etcd, const Variables& files) {
-  const auto& urls = etcd.listen_client_urls;
-  if (kind.procedures.told == Told::kByRow || (urls.empty() && !etcd.tls.contains("cert-file"))) {
-    // A row, which stays. NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter)
-    return kind;
-  }
+// Replaces the endpoint and the certificates by those of etcd's own arguments.
+void FollowClientSettings(const Node& node, Told told, Etcdctl& etcdctl) {
+  if (!node.clients || told == Told::kByRow) return;
+  const std::vector<std::string>& urls = node.clients->listen_urls;
+  const Variables& files =
+      told == Told::kOnHost ? node.clients->files_on_host : node.clients->files_in_container;
+  if (urls.empty() && !files.contains("cert-file")) return;
   const auto option = [&](std::string_view name, const char* flag) -> std::string {
-    const auto inside = etcd.tls.find(flag);
-    if (inside == etcd.tls.end()) return {};
-    std::string path = inside->second;
-    if (kind.procedures.told == Told::kOnHost) {
-      const auto seen = files.find(flag);
-      path = seen != files.end() ? "/" + seen->second : HostPath(etcd, path).value_or(path);
-    }
-    return fmt::format(" --{}={}", name, ShellWord(path));
+    const auto file = files.find(flag);
+    return file == files.end() ? "" : fmt::format(" --{}={}", name, ShellWord(file->second));
   };
-  Etcdctl etcdctl = kind.procedures.etcdctl;
   if (etcdctl.program.empty()) etcdctl.program = "etcdctl";
   const std::string local = LocalUrl(urls);
   etcdctl.uses_member_url = local.empty();
@@ -58,17 +55,69 @@ const NodeKind& WithArguments(const NodeKind& kind, const Manifest& etcd, const 
                                 option("cert", "cert-file") + option("key", "key-file");
     etcdctl.tls = options.substr(1);
   }
-  return WithEtcdctl(kind, etcdctl);
 }
 
-Etcdctl ResolveEtcdctl(const NodeKind& kind, std::string_view client_url) {
-  Etcdctl etcdctl = kind.procedures.etcdctl;
-  const bool is_unknown = etcdctl.program.empty();
-  if (!kind.procedures.compacts) {
-    const std::string host = Printable(HostOfUrl(client_url), 100);
-    const StandIn address[] = {{"ADDRESS", host}};
-    etcdctl.program = FillIn(etcdctl.program, address);
+Etcdctl EtcdctlOfKind(const Node& node, std::string_view address) {
+  const EtcdctlTemplate& row = node.kind->procedures.etcdctl;
+  const Words member = {{"address", {std::string(address)}}};
+  Etcdctl etcdctl = {.exec = CommandFor(node, row.exec).shell,
+                     .program = CommandFor(node, row.program, member).shell,
+                     .endpoint = std::string(row.endpoint),
+                     .tls = CommandFor(node, row.tls).shell,
+                     .uses_member_url = row.uses_member_url,
+                     .has_endpoint_variable = row.has_endpoint_variable};
+  Told told = row.told;
+  // A unit that runs etcd in a container has its etcdctl there, too.
+  if (row.program.empty() && node.container.is_known() && node.clients) {
+    etcdctl.exec = CommandFor(node, "{runtime} exec").shell;
+    etcdctl.program = CommandFor(node, "{container} etcdctl").shell;
+    told = Told::kInContainer;
   }
+  FollowClientSettings(node, told, etcdctl);
+  if (node.kubelet) {
+    etcdctl.exec = node.kubelet->crictl + " exec";
+    etcdctl.program = fmt::format("$({} --name '^etcd$') etcdctl", ListPodContainers(node));
+  }
+  return etcdctl;
+}
+
+void FollowInstalledPrograms(const Node& node, const InstalledPrograms& installed,
+                             Etcdctl& etcdctl) {
+  const KindProcedures& row = node.kind->procedures;
+  etcdctl.install = HowToGetCrictl(node);
+  if (!node.clients) return;
+  if (!etcdctl.install.empty()) {
+    // The host's etcdctl reaches a static pod, which has the node's network.
+    if (!installed.etcdctl.empty() && IsStaticPod(*node.kind) &&
+        row.etcdctl.told == Told::kInContainer) {
+      etcdctl = {.program = installed.etcdctl};
+      FollowClientSettings(node, Told::kOnHost, etcdctl);
+    }
+    return;
+  }
+  const bool is_on_host = etcdctl.exec.empty() && node.supervisor() != Supervisor::kStatefulSet &&
+                          (etcdctl.program.empty() || etcdctl.program == "etcdctl");
+  if (!is_on_host) return;
+  if (installed.etcdctl.empty()) {
+    if (row.no_etcdctl.empty()) etcdctl.install = kInstallEtcdctl;
+  } else if (installed.etcdctl != "etcdctl") {
+    etcdctl.uses_member_url = etcdctl.uses_member_url || etcdctl.program.empty();
+    etcdctl.program = installed.etcdctl;
+  }
+}
+
+}  // namespace
+
+Etcdctl EtcdctlOf(const Node& node, std::string_view address) {
+  Etcdctl etcdctl = EtcdctlOfKind(node, address);
+  if (node.installed) FollowInstalledPrograms(node, *node.installed, etcdctl);
+  etcdctl.user = node.login;
+  return etcdctl;
+}
+
+Etcdctl ResolveEtcdctl(const Node& node, std::string_view client_url) {
+  Etcdctl etcdctl = EtcdctlOf(node, Printable(HostOfUrl(client_url), 100));
+  const bool is_unknown = etcdctl.program.empty();
   if (!is_unknown && !etcdctl.uses_member_url) return etcdctl;
   if (is_unknown) {
     etcdctl.program = "etcdctl";
@@ -84,8 +133,7 @@ Etcdctl ResolveEtcdctl(const NodeKind& kind, std::string_view client_url) {
   return etcdctl;
 }
 
-std::string EtcdctlFor(const NodeKind& kind, std::string_view client_url, bool reads_input) {
-  const Etcdctl etcdctl = ResolveEtcdctl(kind, client_url);
+std::string Format(const Etcdctl& etcdctl, bool reads_input) {
   std::string command = etcdctl.exec;
   if (!command.empty()) {
     // etcdctl asks for the user's password, for which it needs a terminal in a container too.
@@ -96,6 +144,15 @@ std::string EtcdctlFor(const NodeKind& kind, std::string_view client_url, bool r
   if (!etcdctl.tls.empty()) command += " " + etcdctl.tls;
   if (!etcdctl.user.empty()) command += " --user " + ShellWord(etcdctl.user);
   return command;
+}
+
+bool IsEtcdctlPortable(const Node& node) {
+  return !node.kubelet && node.kind->procedures.no_etcdctl.empty();
+}
+
+std::string_view HowToGetCrictl(const Node& node) {
+  const bool is_needed = node.kubelet || node.kind->procedures.etcdctl.needs_crictl;
+  return is_needed && !HasCrictl(node) ? kInstallCrictl : "";
 }
 
 }  // namespace rescue::node

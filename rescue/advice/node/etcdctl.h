@@ -1,20 +1,38 @@
 // How etcdctl reaches a node's etcd: where it is called, where that one listens, and its certificates.
 #pragma once
 
-#include "rescue/advice/node/manifest.h"
+#include "rescue/advice/node/node.h"
 
 namespace rescue::node {
 
-// The row with what this etcd's own arguments say. `files` is where those of Manifest::tls are on the
-// host, by their flags, where somebody has seen that; else its mounts tell.
-const NodeKind& WithArguments(const NodeKind& kind, const Manifest& etcd,
-                              const Variables& files = {});
+// The parts of an etcdctl command line before the verb, as they are typed.
+struct Etcdctl {
+  std::string exec = {};      // runs `program` in a container, and accepts -i and -t
+  std::string program = {};   // empty: nothing is known about this etcd
+  std::string endpoint = {};  // empty: the default of `program`
+  std::string tls = {};       // options
+  std::string user = {};
+  bool uses_member_url = false;        // the endpoint is the member's own client URL
+  bool has_endpoint_variable = false;  // ETCDCTL_ENDPOINTS may be set, which forbids --endpoints
+  // Set if the node lacks a program for this: how to get it.
+  std::string_view install = {};
+};
+
+// Returns what the node shows, whichever member it is. `address` is the node's, for talosctl.
+Etcdctl EtcdctlOf(const Node& node, std::string_view address = {});
 
 // Returns how etcdctl is called on a member's node. `client_url` is that member's, or empty if it is
 // unknown. An etcd that listens on loopback is called there.
-Etcdctl ResolveEtcdctl(const NodeKind& kind, std::string_view client_url);
-// Returns the same as a command, up to the verb. With `reads_input`, etcdctl receives standard input
-// even if it runs in a container.
-std::string EtcdctlFor(const NodeKind& kind, std::string_view client_url, bool reads_input = false);
+Etcdctl ResolveEtcdctl(const Node& node, std::string_view client_url);
+// Returns it as a command, up to the verb. With `reads_input`, etcdctl receives standard input even
+// if it runs in a container.
+std::string Format(const Etcdctl& etcdctl, bool reads_input = false);
+
+// Whether etcdctl's command also works on the other nodes: it names no pod, and needs no
+// installation.
+bool IsEtcdctlPortable(const Node& node);
+
+// Returns how to get crictl if the node's commands need it and it is missing, or an empty string.
+std::string_view HowToGetCrictl(const Node& node);
 
 }  // namespace rescue::node

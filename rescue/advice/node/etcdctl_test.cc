@@ -2,6 +2,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 
+#include "rescue/advice/node/node_testing.h"
 #include "rescue/advice/node/volume_testing.h"
 
 namespace rescue::node {
@@ -14,7 +15,9 @@ Manifest Started(const std::vector<std::string>& arguments) {
 }
 
 std::string Typed(std::string_view kind, const Manifest& etcd, std::string_view url = {}) {
-  return EtcdctlFor(WithArguments(KindOf(kind), etcd), url);
+  Node host = testing::UsualNode(kind);
+  TakeSettings(host, etcd);
+  return Format(ResolveEtcdctl(host, url));
 }
 
 }  // namespace
@@ -48,8 +51,10 @@ TEST_CASE("Certificates are where the etcdctl sees them that is called") {
         "crictl exec $(crictl ps -q --name '^etcd$') etcdctl --endpoints=https://127.0.0.1:2379 "
         "--cacert=/in/ca.crt --cert=/in/s.crt --key=/in/s.key");
   // Twice: what a process says comes after what its file said.
-  const NodeKind& once = WithArguments(KindOf("kubeadm"), etcd);
-  CHECK(EtcdctlFor(WithArguments(once, etcd), "") == EtcdctlFor(once, ""));
+  Node twice = testing::UsualNode("kubeadm");
+  TakeSettings(twice, etcd);
+  TakeSettings(twice, etcd);
+  CHECK(Format(ResolveEtcdctl(twice, "")) == Typed("kubeadm", etcd));
   CHECK(Typed("bare", {}, "http://127.0.0.1:28001") == "etcdctl");
   CHECK(Typed("bare", {}, "http://10.9.0.12:2379") == "etcdctl --endpoints=http://10.9.0.12:2379");
   // Of a unit whose etcd nobody has described, its own data say that it wants some.
@@ -62,15 +67,17 @@ TEST_CASE("What a distribution has for it is not told twice") {
   const Manifest etcd = Started({"--listen-client-urls=https://10.9.0.12:2379"});
   for (const std::string_view kind : {"kubespray", "etcdadm", "openshift", "k3s", "talos"}) {
     INFO(kind);
-    CHECK(Typed(kind, etcd) == EtcdctlFor(KindOf(kind), ""));
+    CHECK(Typed(kind, etcd) == Format(ResolveEtcdctl(testing::UsualNode(kind), "")));
   }
 }
 
 TEST_CASE("EtcdctlInAContainerReceivesStandardInput") {
-  CHECK(EtcdctlFor(KindOf("rke"), "", /*reads_input=*/true) == "docker exec -i etcd etcdctl");
+  CHECK(Format(ResolveEtcdctl(testing::UsualNode("rke"), ""), /*reads_input=*/true) ==
+        "docker exec -i etcd etcdctl");
   // ctr always passes it on.
-  CHECK(EtcdctlFor(KindOf("eks-anywhere"), "", true).starts_with("ctr -n k8s.io t exec --exec-id"));
-  CHECK(EtcdctlFor(KindOf("bare"), "", true) == "etcdctl");
+  CHECK(Format(ResolveEtcdctl(testing::UsualNode("eks-anywhere"), ""), true)
+            .starts_with("ctr -n k8s.io t exec --exec-id"));
+  CHECK(Format(ResolveEtcdctl(testing::UsualNode("bare"), ""), true) == "etcdctl");
 }
 
 TEST_CASE("A node's own files say how its etcdctl is called") {
@@ -80,7 +87,7 @@ TEST_CASE("A node's own files say how its etcdctl is called") {
              "[Service]\nExecStart=/opt/etcd --data-dir=/var/lib/etcd --cert-file=/p/s.crt "
              "--key-file=/p/s.key --trusted-ca-file=/p/ca.crt "
              "--listen-client-urls=https://10.9.0.12:2379\n");
-  CHECK(EtcdctlFor(*volume.Find().kind, "https://10.9.0.12:2379") ==
+  CHECK(Format(ResolveEtcdctl(volume.Find().host, "https://10.9.0.12:2379")) ==
         "etcdctl --endpoints=https://10.9.0.12:2379 --cacert=/p/ca.crt --cert=/p/s.crt "
         "--key=/p/s.key");
 }

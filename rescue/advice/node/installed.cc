@@ -2,7 +2,6 @@
 
 #include <ranges>
 
-#include "rescue/advice/node/etcdctl.h"
 #include "rescue/advice/node/unit.h"
 
 namespace rescue::node {
@@ -12,11 +11,6 @@ constexpr std::string_view kUsualPath =
     "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 // sudo and some distributions leave these out of PATH.
 constexpr std::string_view kOtherProgramPlaces = "/opt/bin:/opt/rke2/bin:/snap/bin";
-
-constexpr std::string_view kInstallCrictl =
-    "crictl is not installed: get it from the package or the release of cri-tools";
-constexpr std::string_view kInstallEtcdctl =
-    "etcdctl is not installed: get it from the etcd release of the same version";
 
 // A service that runs a kubelet.
 struct KubeletService {
@@ -40,9 +34,9 @@ constexpr std::string_view kUnitFolders[] = {"/etc/systemd/system/multi-user.tar
                                              "/etc/systemd/system", "/usr/local/lib/systemd/system",
                                              "/usr/lib/systemd/system", "/lib/systemd/system"};
 
-class InstalledPrograms {
+class ProgramSearch {
  public:
-  InstalledPrograms(const FileView& root, const Layout& layout, std::string_view search_path)
+  ProgramSearch(const FileView& root, const Layout& layout, std::string_view search_path)
       : is_in_container_(layout.data_directory.starts_with("host/")),
         files_(root, KindOf("service"), is_in_container_ ? "host" : ""),
         path_(fmt::format("{}:{}", is_in_container_ ? "" : search_path, kUsualPath)) {}
@@ -78,91 +72,44 @@ const KubeletService* FindKubeletService(std::string_view unit) {
   return found == std::end(kKubeletServices) ? nullptr : found;
 }
 
-Kubelet DescribeKubelet(const KubeletService& service, const std::string& unit, bool is_systemd) {
-  const std::string name = ShellWord(unit);
-  const auto control = [&](std::string_view verb) {
-    return is_systemd ? fmt::format("systemctl {} {}", verb, name)
-                      : fmt::format("rc-service {} {}", name, verb);
-  };
-  return {.stop = control("stop"),
-          .restart = control("restart"),
-          .log = is_systemd ? "journalctl -n 50 -u " + name : "",
-          .crictl = std::string(service.crictl),
-          .runs_runtime = service.runs_runtime};
-}
-
-// A unit that is enabled comes first, because RKE2 installs that of a server and that of an agent.
-Kubelet FindServiceOfKubelet(const InstalledPrograms& installed) {
-  constexpr std::string_view kSuffix = ".service";
-  for (const std::string_view folder : kUnitFolders) {
-    for (std::string unit : installed.files().Names(folder)) {
-      if (!unit.ends_with(kSuffix)) continue;
-      unit.resize(unit.size() - kSuffix.size());
-      if (const auto* const service = FindKubeletService(unit)) {
-        return DescribeKubelet(*service, unit, /*is_systemd=*/true);
-      }
-    }
-  }
-  for (const std::string& script : installed.files().Names("/etc/init.d")) {
-    if (const auto* const service = FindKubeletService(script)) {
-      return DescribeKubelet(*service, script, /*is_systemd=*/false);
-    }
-  }
-  // The unit of a kubelet that is a program of its own may be generated at each boot.
-  if (installed.Find("kubelet").empty()) return {};
-  return DescribeKubelet(kKubeletServices[0], "kubelet", /*is_systemd=*/true);
-}
-
-// The host's etcdctl reaches a static pod, which has the node's network.
-const NodeKind& WithoutCrictl(const InstalledPrograms& installed, const Layout& layout,
-                              const NodeKind& kind) {
-  const std::string install(kInstallCrictl);
-  const NodeKind& lacking = WithMissingProgram(kind, install);
-  const std::string etcdctl = installed.Find("etcdctl");
-  if (etcdctl.empty() || !IsStaticPod(kind) || !layout.etcd ||
-      kind.procedures.told != Told::kInContainer) {
-    return lacking;
-  }
-  return WithArguments(WithEtcdctl(lacking, {.program = etcdctl}, Told::kOnHost), *layout.etcd);
-}
-
-const NodeKind& WithHostEtcdctl(const InstalledPrograms& installed, const Layout& layout,
-                                const NodeKind& kind) {
-  const std::string found =
-      installed.Find("etcdctl", layout.etcd ? ParentPath(layout.etcd->program) : "");
-  Etcdctl etcdctl = kind.procedures.etcdctl;
-  if (found.empty() && kind.procedures.no_etcdctl.empty()) {
-    return WithMissingProgram(kind, std::string(kInstallEtcdctl));
-  }
-  if (found.starts_with('/')) {
-    etcdctl.uses_member_url = etcdctl.uses_member_url || etcdctl.program.empty();
-    etcdctl.program = found;
-  }
-  return WithEtcdctl(kind, etcdctl);
+Kubelet DescribeKubelet(const KubeletService& service, NodeField name, bool has_systemd) {
+  return {std::move(name), has_systemd, std::string(service.crictl), service.runs_runtime};
 }
 
 }  // namespace
 
+// A unit that is enabled comes first, because RKE2 installs that of a server and that of an agent.
 Kubelet FindKubelet(const FileView& root, const Layout& layout, std::string_view search_path) {
-  const InstalledPrograms installed(root, layout, search_path);
-  Kubelet kubelet = FindServiceOfKubelet(installed);
-  kubelet.has_crictl = !kubelet.crictl.starts_with("crictl") || installed.IsInPath("crictl");
-  return kubelet;
+  constexpr std::string_view kSuffix = ".service";
+  constexpr std::string_view kScripts = "/etc/init.d";
+  const ProgramSearch search(root, layout, search_path);
+  for (const std::string_view folder : kUnitFolders) {
+    for (const std::string& file : search.files().Names(folder)) {
+      if (!file.ends_with(kSuffix)) continue;
+      const std::string unit = file.substr(0, file.size() - kSuffix.size());
+      if (const auto* const service = FindKubeletService(unit)) {
+        return DescribeKubelet(*service, {unit, JoinPath(folder, file)}, /*has_systemd=*/true);
+      }
+    }
+  }
+  for (const std::string& script : search.files().Names(kScripts)) {
+    if (const auto* const service = FindKubeletService(script)) {
+      return DescribeKubelet(*service, {script, JoinPath(kScripts, script)}, /*has_systemd=*/false);
+    }
+  }
+  // The unit of a kubelet that is a program of its own may be generated at each boot.
+  if (search.Find("kubelet").empty()) return {};
+  return DescribeKubelet(kKubeletServices[0], {"kubelet", "the installed program"},
+                         /*has_systemd=*/true);
 }
 
-const NodeKind& WithInstalledPrograms(const FileView& root, const Layout& layout,
-                                      const NodeKind& kind, std::string_view search_path) {
-  const InstalledPrograms installed(root, layout, search_path);
-  const std::string_view script = kind.procedures.stop_script;
-  const std::string found = script.empty() ? "" : installed.Find(script);
-  const NodeKind& row = found.empty() ? kind : WithPhrase(kind, script, found);
-  const Etcdctl& etcdctl = row.procedures.etcdctl;
-  if (etcdctl.needs_crictl && !installed.IsInPath("crictl")) {
-    return WithoutCrictl(installed, layout, row);
-  }
-  const bool is_on_host = etcdctl.exec.empty() && row.supervisor != Supervisor::kStatefulSet &&
-                          (etcdctl.program.empty() || etcdctl.program == "etcdctl");
-  return is_on_host && layout.etcd ? WithHostEtcdctl(installed, layout, row) : row;
+InstalledPrograms FindInstalledPrograms(const FileView& root, const Layout& layout,
+                                        std::string_view search_path) {
+  const ProgramSearch search(root, layout, search_path);
+  const std::string_view script = layout.host.kind->procedures.stop_script;
+  return {.etcdctl = search.Find("etcdctl", layout.etcd ? ParentPath(layout.etcd->program) : ""),
+          .stop_script = script.empty() ? "" : search.Find(script),
+          .has_crictl = search.IsInPath("crictl")};
 }
 
 }  // namespace rescue::node

@@ -27,7 +27,7 @@ void TakeConfigured(const FileView& view, Configured configured, Inventory& inve
   std::ranges::move(configured.faults, std::back_inserter(inventory.faults));
   for (DataDirectory& entry : configured.entries) {
     const bool is_usual = entry.role == Role::kVacant && entry.evidence == Evidence::kUsualPlace &&
-                          entry.layout.kind->places.empty();
+                          entry.layout.host.kind->places.empty();
     if (is_usual && inventory.usual_place.empty() && inventory.faults.empty()) {
       const auto names = view.List(entry.layout.data_directory);
       if (names && names->empty()) inventory.usual_place = entry.path();
@@ -158,7 +158,7 @@ std::string FindMeantDirectory(const Inventory& inventory, const Layout& named) 
   const auto is_nested = [&](const std::string& other) { return AreNested(other, path); };
   const auto used = std::ranges::find_if(in_use, is_nested);
   if (used != in_use.end()) return *used;
-  const bool is_usual_place = !named.kind->data_directory.empty() && !named.pod;
+  const bool is_usual_place = !named.host.kind->data_directory.empty() && !named.pod;
   const auto meant = std::ranges::find_if(empty, [&](const std::string& other) {
     return is_nested(other) || ParentPath(other) == ParentPath(path) || is_usual_place;
   });

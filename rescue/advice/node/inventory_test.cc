@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include "rescue/advice/node/node_commands.h"
 #include "rescue/advice/node/volume_testing.h"
 #include "tests/support/skip.h"
 
@@ -54,7 +55,7 @@ TEST_CASE("DataInTheStateDirectoryOfAUnitBelongsToThatUnit") {
   CHECK(search.All() == Paths{"/var/lib/edge/etcd"});
   CHECK(search.PathsWith(Role::kSetAside) == Paths{"/var/lib/edge-backups/etcd"});
   const Layout layout = LayoutOnMachine(*machine.View(), "/var/lib/edge/etcd");
-  CHECK(layout.kind->procedures.stop == "systemctl stop edge");
+  CHECK(StopCommand(layout.host).InProse() == "systemctl stop edge");
   CHECK(layout.supervision.restarts.is_yes());
 }
 
@@ -62,9 +63,9 @@ TEST_CASE("AVolumeWithoutAContainerIsFoundAndHasNoStartCommand") {
   const SearchedMachine machine;
   const std::string volume = "/var/lib/docker/volumes/app_etcd1/_data";
   CHECK(machine.Search({volume}).All() == Paths{volume});
-  const KindProcedures& procedures = LayoutOnMachine(*machine.View(), volume).kind->procedures;
-  CHECK(procedures.start.empty());
-  CHECK(procedures.start_note.contains("no container has the volume app_etcd1"));
+  const StartAdvice start = HowToStart(LayoutOnMachine(*machine.View(), volume).host);
+  CHECK(start.command.empty());
+  CHECK(start.note.contains("no container has the volume app_etcd1"));
 }
 
 TEST_CASE("OtherDataIsOnlyACopyIfEtcdReadsAnEmptyDirectory") {

@@ -20,6 +20,20 @@ std::map<std::string, std::string> TlsIn(std::string_view directory, TlsNames cl
 
 namespace {
 
+constexpr const char* kPauseCluster =
+    "kubectl -n {namespace} patch clusters.cluster.x-k8s.io {cluster} --type=merge -p "
+    R"('{"spec":{"paused":true}}')";
+constexpr const char* kResumeCluster =
+    "kubectl -n {namespace} patch clusters.cluster.x-k8s.io {cluster} --type=merge -p "
+    R"('{"spec":{"paused":false}}')";
+
+std::vector<Lookup> ClusterLookups() {
+  constexpr const char* kListClusters = "kubectl get clusters.cluster.x-k8s.io -A";
+  return {{"namespace", kListClusters},
+          {"cluster", kListClusters},
+          {"machine", "kubectl -n {namespace} get machines -o wide"}};
+}
+
 void Inherit(const KindLayout& family, KindLayout& row) {
   if (row.supervisor == Supervisor::kUnknown) row.supervisor = family.supervisor;
   if (row.supervision == Supervision()) row.supervision = family.supervision;
@@ -37,6 +51,8 @@ void Inherit(const KindLayout& family, KindLayout& row) {
   if (row.members.variable.empty()) row.members = family.members;
   if (row.tls.empty()) row.tls = family.tls;
   if (row.log.file.empty() && row.log.journal.empty()) row.log = family.log;
+  if (row.clusters_by_port.empty()) row.clusters_by_port = family.clusters_by_port;
+  row.has_fixed_names = row.has_fixed_names || family.has_fixed_names;
   row.checks_own_address = row.checks_own_address || family.checks_own_address;
 }
 
@@ -45,15 +61,16 @@ void Inherit(const KindProcedures& family, KindProcedures& row) {
   if (row.renew.empty()) row.has_kubeadm_certificates = family.has_kubeadm_certificates;
   if (row.hold_back.empty()) row.has_cluster_object = family.has_cluster_object;
   if (row.manager.name.empty()) row.manager = family.manager;
-  if (row.with_home.empty()) row.with_home = family.with_home;
-  if (row.etcdctl.program.empty()) {
-    row.etcdctl = family.etcdctl;
-    row.told = family.told;
+  if (!family.etcdctl.program.empty() && row.etcdctl.program.empty()) row.etcdctl = family.etcdctl;
+  std::ranges::copy(family.lookups, std::back_inserter(row.lookups));
+  for (const auto text : {&KindProcedures::stop_script, &KindProcedures::stopped_manifests,
+                          &KindProcedures::undone_by}) {
+    if ((row.*text).empty()) row.*text = family.*text;
   }
   for (const auto text :
-       {&KindProcedures::stop, &KindProcedures::stop_script, &KindProcedures::stopped_manifests,
-        &KindProcedures::is_stopped, &KindProcedures::start, &KindProcedures::undone_by,
-        &KindProcedures::hold_back, &KindProcedures::no_etcdctl, &KindProcedures::edited_in}) {
+       {&KindProcedures::stop, &KindProcedures::is_stopped, &KindProcedures::start,
+        &KindProcedures::resume, &KindProcedures::hold_back, &KindProcedures::no_etcdctl,
+        &KindProcedures::edited_in}) {
     if ((row.*text).empty()) row.*text = family.*text;
   }
   for (const auto steps : {&KindProcedures::first_start, &KindProcedures::restart,
@@ -75,10 +92,10 @@ NodeKind PodFamily() {
   return {{.data_directory = "/var/lib/etcd",
            .manifest = kPodManifest,
            .supervisor = Supervisor::kKubelet},
-          {.stop = "mv /etc/kubernetes/manifests/etcd.yaml /root/",
+          {.stop = kMoveManifestAway,
            .stopped_manifests = "/root",
            .is_stopped = kPodIsStopped,
-           .start = "mv /root/etcd.yaml /etc/kubernetes/manifests/",
+           .start = kMoveManifestBack,
            .restart = {Here("crictl stop $(crictl ps -q --name '^kube-')"),
                        InLine("then on every node", "systemctl restart kubelet")},
            .renew = {At("on each control plane node", Command("kubeadm certs renew all"))},
@@ -89,8 +106,8 @@ NodeKind PodFamily() {
                        .tls = "--cacert=/etc/kubernetes/pki/etcd/ca.crt "
                               "--cert=/etc/kubernetes/pki/etcd/server.crt "
                               "--key=/etc/kubernetes/pki/etcd/server.key",
-                       .needs_crictl = true},
-           .told = Told::kInContainer}};
+                       .needs_crictl = true,
+                       .told = Told::kInContainer}}};
 }
 
 NodeKind UnitFamily() {
@@ -98,49 +115,44 @@ NodeKind UnitFamily() {
            .form = ManifestForm::kVariables,
            .unit = "etcd",
            .supervisor = Supervisor::kSystemd},
-          {.stop = "systemctl stop etcd",
-           .is_stopped = "systemctl is-active etcd prints inactive",
-           .start = "systemctl start etcd"}};
+          {.stop = "systemctl stop {unit}",
+           .is_stopped = "systemctl is-active {usual_unit} prints inactive",
+           .start = "systemctl start {usual_unit}"}};
 }
 
 NodeKind ClusterApiFamily() {
-  return {
-      {},
-      {// A paused cluster deletes nothing yet.
-       .others = {At("in the management cluster",
-                     Sentence("kubectl -n NAMESPACE delete machine --wait=false, naming the "
-                              "Machines of all lost nodes in one command")),
-                  InLine("then",
-                         "kubectl -n NAMESPACE patch clusters.cluster.x-k8s.io CLUSTER "
-                         "--type=merge -p '{\"spec\":{\"paused\":false}}'"),
-                  Sentence("Cluster API then creates new machines, one at a time")},
-       .manager = {.name = "Cluster API",
-                   .replace = {At("in the management cluster",
-                                  Command("kubectl -n NAMESPACE delete machine MACHINE"))}},
-       .undone_by = "Cluster API may also replace this machine while the cluster is unhealthy",
-       .hold_back = "kubectl -n NAMESPACE patch clusters.cluster.x-k8s.io CLUSTER --type=merge -p "
-                    "'{\"spec\":{\"paused\":true}}'",
-       .has_cluster_object = true}};
+  return {{},
+          {// A paused cluster deletes nothing yet.
+           .others = {At("in the management cluster",
+                         Sentence("kubectl -n {namespace} delete machine --wait=false, naming the "
+                                  "Machines of all lost nodes in one command")),
+                      InLine("then", kResumeCluster),
+                      Sentence("Cluster API then creates new machines, one at a time")},
+           .manager = {.name = "Cluster API",
+                       .replace = {At("in the management cluster",
+                                      Command("kubectl -n {namespace} delete machine {machine}"))}},
+           .undone_by = "Cluster API may also replace this machine while the cluster is unhealthy",
+           .hold_back = kPauseCluster,
+           .resume = kResumeCluster,
+           .has_cluster_object = true,
+           .lookups = ClusterLookups()}};
 }
 
 NodeKind RancherFamily() {
   return {
       {},
-      {.others =
-           {At("in the Rancher management cluster",
-               Sentence(
-                   "repeat the kubectl patch that paused the cluster, with paused set to false")),
-            At("in Rancher",
-               Sentence("delete the machines of all lost nodes; Rancher creates new ones"))},
+      {.others = {At("in the Rancher management cluster", Command(kResumeCluster)),
+                  At("in Rancher",
+                     Sentence("delete the machines of all lost nodes; Rancher creates new ones"))},
        .manager = {.name = "Rancher",
                    .replace = {At(
                        "in Rancher",
-                       Sentence("delete the machine of NODE; Rancher creates a new one"))}},
+                       Sentence("delete the machine of {node}; Rancher creates a new one"))}},
        .undone_by = "Rancher may also replace this machine while the cluster is unhealthy",
-       .hold_back =
-           "kubectl -n fleet-default patch clusters.cluster.x-k8s.io CLUSTER --type=merge -p "
-           "'{\"spec\":{\"paused\":true}}'",
-       .has_cluster_object = true}};
+       .hold_back = kPauseCluster,
+       .resume = kResumeCluster,
+       .has_cluster_object = true,
+       .lookups = ClusterLookups()}};
 }
 
 NodeKind K3sFamily() {
@@ -164,35 +176,34 @@ NodeKind K3sFamily() {
        .log = {.format = LogFormat::kShared, .file = "/var/log/k3s.log", .flag = "--log"},
        .checks_own_address = true,
        .keys_read_first = "/bootstrap/"},
-      {.stop = "systemctl stop k3s",
-       .is_stopped = "systemctl is-active k3s prints inactive",
-       .start = "systemctl start k3s",
+      {.stop = "systemctl stop {unit}",
+       .is_stopped = "systemctl is-active {usual_unit} prints inactive",
+       .start = "systemctl start {usual_unit}",
        .first_start = {Heading("start K3s with the old cluster's token, which decrypts the "
                                "certificates stored in the data"),
-                       At("in /etc/rancher/k3s/config.yaml",
-                          Sentence(
-                              "set `token` to the content of /var/lib/rancher/k3s/server/token "
-                              "on the old server")),
-                       Here("systemctl start k3s")},
-       .renew = {At("on each server", Command("systemctl restart k3s"))},
+                       At("in {usual_settings}",
+                          Sentence("set `token` to the content of {usual_home}/server/token "
+                                   "on the old server")),
+                       Here("systemctl start {usual_unit}")},
+       .renew = {At("on each server", Command("systemctl restart {unit}"))},
        // A server that still runs would join by itself as soon as its node is deleted.
-       .others =
-           {There("systemctl stop k3s; mv /var/lib/rancher/k3s/server/db /root/db-$(date +%s)"),
-            ConfirmReset(), DeletesNode(Here("k3s kubectl delete node NODE --ignore-not-found")),
-            Here("cat /var/lib/rancher/k3s/server/token"),
-            There(Sentence("in /etc/rancher/k3s/config.yaml, set `token` to the token printed "
-                           "above and `server` to https://HERE:6443 (and take --server and "
-                           "--cluster-init out of the unit)")),
-            There("systemctl start k3s")},
+       .others = {There("systemctl stop {unit}; mv {home}/server/db /root/db-$(date +%s)"),
+                  ConfirmReset(),
+                  DeletesNode(Here("k3s kubectl delete node {node} --ignore-not-found")),
+                  Here("cat {usual_home}/server/token"),
+                  There(Sentence("in {usual_settings}, set `token` to the token printed "
+                                 "above and `server` to https://{here}:6443 (and take --server and "
+                                 "--cluster-init out of the unit)")),
+                  There("systemctl start {usual_unit}")},
        // It promotes and evicts learners, and checks the member's name at each start (pkg/etcd/etcd.go).
        .manager = {.name = "K3s", .continues_with_others = true},
        .etcdctl = {.program = "etcdctl",
-                   .tls = "--cacert=/var/lib/rancher/k3s/server/tls/etcd/server-ca.crt "
-                          "--cert=/var/lib/rancher/k3s/server/tls/etcd/client.crt "
-                          "--key=/var/lib/rancher/k3s/server/tls/etcd/client.key"},
-       .told = Told::kByRow,
+                   .tls = "--cacert={usual_home}/server/tls/etcd/server-ca.crt "
+                          "--cert={usual_home}/server/tls/etcd/client.crt "
+                          "--key={usual_home}/server/tls/etcd/client.key",
+                   .told = Told::kByRow},
        .no_etcdctl = kBringEtcdctl,
-       .edited_in = "/etc/rancher/k3s/config.yaml"}};
+       .edited_in = "{usual_settings}"}};
 }
 
 NodeKind Rke2Family() {
@@ -204,6 +215,7 @@ NodeKind Rke2Family() {
        .home = {"/var/lib/rancher/rke2", "--data-dir", "-d", "RKE2_DATA_DIR",
                 "/etc/rancher/rke2/config.yaml"},
        .supervisor = Supervisor::kSystemd,
+       .has_fixed_names = true,
        .tombstone = "tombstone",
        .name_file = "name",
        .annotation = "rke2.io/node-args",
@@ -215,50 +227,50 @@ NodeKind Rke2Family() {
                     {"peer-ca", "peer-server-client"}),
        .checks_own_address = true,
        .keys_read_first = "/bootstrap/"},
-      {.stop = "systemctl stop rke2-server; rke2-killall.sh",
+      {.stop = "systemctl stop {unit}; {stop_script}",
        .stop_script = "rke2-killall.sh",
        .is_stopped = "pgrep -x etcd prints nothing",
-       .start = "systemctl start rke2-server",
+       .start = "systemctl start {usual_unit}",
        .first_start = {Heading("start RKE2 with the old cluster's token, which decrypts the "
                                "certificates stored in the data"),
-                       At("in /etc/rancher/rke2/config.yaml",
+                       At("in {usual_settings}",
                           Sentence("set `token` to the content of "
-                                   "/var/lib/rancher/rke2/server/token on the old server")),
-                       Here("systemctl start rke2-server")},
-       .renew = {At("on each server", Command("systemctl restart rke2-server"))},
-       .others = {There("systemctl stop rke2-server; rke2-killall.sh; mv "
-                        "/var/lib/rancher/rke2/server/db /root/db-$(date +%s)"),
+                                   "{usual_home}/server/token on the old server")),
+                       Here("systemctl start {usual_unit}")},
+       .renew = {At("on each server", Command("systemctl restart {unit}"))},
+       .others = {There("systemctl stop {unit}; {stop_script}; mv "
+                        "{home}/server/db /root/db-$(date +%s)"),
                   ConfirmReset(),
-                  DeletesNode(Here(
-                      "/var/lib/rancher/rke2/bin/kubectl --kubeconfig /etc/rancher/rke2/rke2.yaml "
-                      "delete node NODE --ignore-not-found")),
-                  Here("cat /var/lib/rancher/rke2/server/token"),
-                  There(Sentence("in /etc/rancher/rke2/config.yaml, set `token` to the token "
-                                 "printed above and `server` to https://HERE:9345 (and take "
+                  DeletesNode(
+                      Here("{usual_home}/bin/kubectl --kubeconfig /etc/rancher/rke2/rke2.yaml "
+                           "delete node {node} --ignore-not-found")),
+                  Here("cat {usual_home}/server/token"),
+                  There(Sentence("in {usual_settings}, set `token` to the token "
+                                 "printed above and `server` to https://{here}:9345 (and take "
                                  "--server and --cluster-init out of the unit)")),
-                  There("systemctl start rke2-server")},
+                  There("systemctl start {usual_unit}")},
        .manager = {.name = "RKE2", .continues_with_others = true},
-       .etcdctl = {.exec = "/var/lib/rancher/rke2/bin/crictl -c "
-                           "/var/lib/rancher/rke2/agent/etc/crictl.yaml exec",
-                   .program =
-                       "$(/var/lib/rancher/rke2/bin/crictl -c "
-                       "/var/lib/rancher/rke2/agent/etc/crictl.yaml ps -q --name '^etcd$') etcdctl",
-                   .tls = "--cacert=/var/lib/rancher/rke2/server/tls/etcd/server-ca.crt "
-                          "--cert=/var/lib/rancher/rke2/server/tls/etcd/server-client.crt "
-                          "--key=/var/lib/rancher/rke2/server/tls/etcd/server-client.key"},
-       .told = Told::kByRow,
-       .with_home = {{"rke2-killall.sh", "RKE2_DATA_DIR=HOME rke2-killall.sh"}},
-       .edited_in = "/etc/rancher/rke2/config.yaml"}};
+       .etcdctl = {.exec = "{usual_home}/bin/crictl -c "
+                           "{usual_home}/agent/etc/crictl.yaml exec",
+                   .program = "$({usual_home}/bin/crictl -c "
+                              "{usual_home}/agent/etc/crictl.yaml ps -q --name '^etcd$') etcdctl",
+                   .tls = "--cacert={usual_home}/server/tls/etcd/server-ca.crt "
+                          "--cert={usual_home}/server/tls/etcd/server-client.crt "
+                          "--key={usual_home}/server/tls/etcd/server-client.key",
+                   .told = Told::kByRow},
+
+       .edited_in = "{usual_settings}"}};
 }
 
 NodeKind K0sFamily() {
-  const Step reset = There("k0s stop; k0s reset");
-  const Steps join = {Here("k0s token create --role=controller"),
-                      There(Sentence("save the printed token in a file named token, and check that "
-                                     "port 2380 of HERE is reachable (before k0s 1.35.5 a new "
-                                     "member votes at once, so writes fail until it is running)")),
-                      There(Sentence("k0s install controller --token-file token, with its previous "
-                                     "flags (such as --enable-worker); k0s start"))};
+  const Step reset = There("k0s stop; k0s reset{home_option}");
+  const Steps join = {
+      Here("k0s token create --role=controller"),
+      There(Sentence("save the printed token in a file named token, and check that "
+                     "port 2380 of {here} is reachable (before k0s 1.35.5 a new "
+                     "member votes at once, so writes fail until it is running)")),
+      There(Sentence("k0s install controller{home_option} --token-file token, with its previous "
+                     "flags (such as --enable-worker); k0s start"))};
   const auto then_join = [&](Steps steps) {
     Append(steps, join);
     return steps;
@@ -270,46 +282,48 @@ NodeKind K0sFamily() {
        .unit = "k0scontroller",
        .home = {"/var/lib/k0s", "--data-dir", "", "", ""},
        .supervisor = Supervisor::kSystemd,
+       .has_fixed_names = true,
        .sqlite = "/var/lib/k0s/db/state.db",
        .annotation = "k0sproject.io/",
        .members = {.variable = "externalAddress"},
        .tls = TlsIn("/var/lib/k0s/pki/etcd", {"ca", "server"}, {"ca", "peer"}),
        .log = {.format = LogFormat::kShared}},
-      {.stop = "systemctl stop k0scontroller",
-       .is_stopped = "systemctl is-active k0scontroller prints inactive",
-       .start = "systemctl start k0scontroller",
-       .renew = {At("on each controller", Command("systemctl restart k0scontroller"))},
+      {.stop = "systemctl stop {unit}",
+       .is_stopped = "systemctl is-active {usual_unit} prints inactive",
+       .start = "systemctl start {usual_unit}",
+       .renew = {At("on each controller", Command("systemctl restart {unit}"))},
        .others = then_join({reset, ConfirmReset()}),
        .manager = {.name = "k0s",
                    .replace = then_join(
-                       {reset, ConfirmReset(), Here("k0s etcd leave --peer-address ADDRESS"),
+                       {reset, ConfirmReset(), Here("k0s etcd leave --peer-address {address}"),
                         Here(Sentence("if it reports that the peer is not found, the member has "
                                       "already been removed"))})},
+       .lookups = {{"address", "k0s etcd member-list"}},
        .etcdctl =
            {.program = "etcdctl",
-            .tls = "--cacert=/var/lib/k0s/pki/etcd/ca.crt --cert=/var/lib/k0s/pki/etcd/server.crt "
-                   "--key=/var/lib/k0s/pki/etcd/server.key"},
-       .told = Told::kByRow,
-       .with_home = {{"k0s reset", "k0s reset --data-dir=HOME"},
-                     {"k0s install controller", "k0s install controller --data-dir=HOME"}},
+            .tls = "--cacert={usual_home}/pki/etcd/ca.crt --cert={usual_home}/pki/etcd/server.crt "
+                   "--key={usual_home}/pki/etcd/server.key",
+            .told = Told::kByRow},
+
        .no_etcdctl = kBringEtcdctl}};
 }
 
 // etcd in a StatefulSet. Scaling starts number 0, whichever the survivor is.
 NodeKind SetFamily() {
   return {{.supervisor = Supervisor::kStatefulSet, .supervision = kRestartedPod, .places = kRoot},
-          {.stop = "kubectl scale statefulset etcd --replicas=0",
-           .is_stopped = "kubectl get pods lists no etcd-N",
-           .start_note = "run only the survivor's pod (ordinal N)",
-           .start = "kubectl patch statefulset etcd --type=merge -p "
-                    "'{\"spec\":{\"replicas\":1,\"ordinals\":{\"start\":N}}}'",
-           .others = {Command("kubectl exec SURVIVOR -- etcdctl member add NAME --peer-urls=URL"),
-                      Command("kubectl delete pvc data-NAME"),
+          {.stop = "kubectl -n {namespace} scale statefulset {statefulset} --replicas=0",
+           .is_stopped = "kubectl -n {namespace} get pods lists no {statefulset}-N",
+           .start_note = "run only the survivor's pod (ordinal {n})",
+           .start = kRunOnlySurvivor,
+           .others = {Command("kubectl -n {namespace} exec {survivor} -- etcdctl member add {name} "
+                              "--peer-urls={url}"),
+                      Command(kDeleteClaim),
                       Sentence("then patch `replicas` and `ordinals.start` again so that the new "
                                "member's pod also runs, with --initial-cluster-state=existing"),
                       // In a cluster without writes, etcd 3.6 waits for a Raft entry.
                       Explained("if the new member logs \"too many requests\"",
-                                "kubectl exec SURVIVOR -- etcdctl alarm list")}}};
+                                "kubectl -n {namespace} exec {survivor} -- etcdctl alarm list")},
+           .lookups = {{"name", "kubectl -n {namespace} get pvc"}}}};
 }
 
 // Where /mnt cannot be written to, as on Container-Optimized OS, its volumes are below /mnt/disks.
@@ -321,11 +335,12 @@ NodeKind KopsFamily() {
        .supervisor = Supervisor::kKubelet,
        .supervision = kAlwaysRunning,
        .places = kKopsVolume,
-       .names_current = "/mnt/*/state"},
-      {.stop = "mv /etc/kubernetes/manifests/etcd-*.manifest /root/",
+       .names_current = "/mnt/*/state",
+       .clusters_by_port = {{2380, "main"}, {2381, "events"}, {2382, "cilium"}}},
+      {.stop = "mv /etc/kubernetes/manifests/etcd-{cluster}*.manifest /root/",
        .stopped_manifests = "/root",
-       .is_stopped = "pgrep -x etcd prints nothing",
-       .start = "mv /root/etcd-*.manifest /etc/kubernetes/manifests/",
+       .is_stopped = "this cluster's etcd has exited",
+       .start = "mv /root/etcd-{cluster}*.manifest /etc/kubernetes/manifests/",
        .others = {There(
            Sentence("start the machine with new, empty etcd volumes; it joins automatically"))},
        .manager = {.name = "the etcd-manager of kOps",
@@ -335,12 +350,13 @@ NodeKind KopsFamily() {
        .undone_by = "if the volumes of an old control plane node are attached again, that node can "
                     "revert the "
                     "rescue: first delete the etcd volumes of all lost nodes in the cloud",
+       .lookups = {{"cluster", "ls /etc/kubernetes/manifests/etcd-*"}},
        .etcdctl = {.program = "etcdctl",
                    .tls = "--cacert=/srv/kubernetes/kube-apiserver/etcd-ca.crt "
                           "--cert=/srv/kubernetes/kube-apiserver/etcd-client.crt "
                           "--key=/srv/kubernetes/kube-apiserver/etcd-client.key",
-                   .uses_member_url = true},
-       .told = Told::kByRow,
+                   .uses_member_url = true,
+                   .told = Told::kByRow},
        .no_etcdctl = kBringEtcdctl}};
 }
 

@@ -8,13 +8,19 @@ namespace rescue::node::table {
 
 inline constexpr std::string_view kPodManifest = "/etc/kubernetes/manifests/etcd.yaml";
 inline constexpr std::string_view kAdmin = "/etc/kubernetes/admin.conf";
-// After a reboot during the outage, kubelet does not stop the pod (moved_manifest.h).
-inline constexpr std::string_view kPodIsStopped =
+inline constexpr const char* kMoveManifestAway = "mv {manifest} {stopped_manifests}/";
+inline constexpr const char* kMoveManifestBack = "mv {moved_manifest} {manifest_target}";
+// After a reboot during the outage, kubelet does not stop the pod.
+inline constexpr const char* kPodIsStopped =
     "pgrep -x etcd prints nothing, or 30 seconds have passed";
-inline constexpr std::string_view kBringEtcdctl =
-    "install it from the etcd release of the same version";
+inline constexpr const char* kBringEtcdctl = "install it from the etcd release of the same version";
 inline constexpr std::string_view kRecoverPlaybook =
     "do not run Kubespray's playbook recover-control-plane.yml: it deletes this data directory";
+
+inline constexpr const char* kRunOnlySurvivor =
+    "kubectl -n {namespace} patch statefulset {statefulset} --type=merge -p "
+    R"('{"spec":{"replicas":1,"ordinals":{"start":{n}}}}')";
+inline constexpr const char* kDeleteClaim = "kubectl -n {namespace} delete pvc {template}-{pod}";
 
 // The pods of a StatefulSet have no other restart policy than Always.
 inline constexpr Supervision kRestartedPod = {.restarts = Fact::Yes()};
@@ -49,7 +55,7 @@ inline Step Here(const char* command) { return Here(Command(command)); }
 inline Step There(Step step) { return Placed(StepPlace::There(), std::move(step)); }
 inline Step There(const char* command) { return There(Command(command)); }
 
-// Marks a step that deletes the Node NAME or NODE. It is not printed if that name is unknown.
+// Marks a step that deletes the Node {name} or {node}. It is not printed if that name is unknown.
 inline Step DeletesNode(Step step) {
   step.action = Action::kRemoveMember;
   return step;
@@ -58,6 +64,12 @@ inline Step DeletesNode(Step step) {
 // Follows each step that is meant to remove a node's data. If the recipe is wrong for that node, its
 // next start would bring up the old cluster again.
 inline Step ConfirmReset() { return There(ConfirmStep(Expectation::kNoData)); }
+
+// The claim is deleted only once its pod is gone.
+inline Steps DeleteClaimAndPod() {
+  return {Command("kubectl -n {namespace} delete pvc {template}-{pod} --wait=false"),
+          Command("kubectl -n {namespace} delete pod {pod}")};
+}
 
 // The names of a certificate and its key end in .crt and .key.
 struct TlsNames {

@@ -7,6 +7,17 @@ namespace rescue::node {
 namespace table {
 namespace {
 
+constexpr const char* kStartJujuAgents =
+    "systemctl start $(basename -a /etc/systemd/system/jujud-*.service)";
+constexpr const char* kResumeDruid =
+    "kubectl -n {namespace} annotate etcd {statefulset} "
+    "druid.gardener.cloud/suspend-etcd-spec-reconcile- "
+    "druid.gardener.cloud/disable-etcd-component-protection-";
+constexpr const char* kResumeKubermatic =
+    R"(kubectl patch cluster {cluster} --type=merge -p '{"spec":{"pause":false}}')";
+constexpr const char* kResumeK3k =
+    "kubectl -n {controller_namespace} scale deployment {controller} --replicas=1";
+
 // The first that fits counts. tests/NODES.md names each row's source, or the case that ran it.
 std::vector<NodeKind> MakeKinds() {
   return {
@@ -17,11 +28,10 @@ std::vector<NodeKind> MakeKinds() {
              .others_signs = {"/run/state/etc"},
              // /root is on the read-only root file system.
              .supervisor = Supervisor::kKubelet,
+             .has_fixed_names = true,
              .places = kStateDisk,
              .checks_disk = true},
-            {.stop = "mv /etc/kubernetes/manifests/etcd.yaml /etc/kubernetes/",
-             .stopped_manifests = "/etc/kubernetes",
-             .start = "mv /etc/kubernetes/etcd.yaml /etc/kubernetes/manifests/",
+            {.stopped_manifests = "/etc/kubernetes",
              .unlock =
                  {Sentence("it waits for its disk key"),
                   Explained(
@@ -36,15 +46,15 @@ std::vector<NodeKind> MakeKinds() {
                       "run these commands only if this node was not rebooted, using emergency SSH",
                       "crictl stop $(crictl ps -q --name '^kube-'); systemctl restart kubelet")},
              .others = {Heading("only after kubectl works again"),
-                        At("in the cloud", Sentence("delete the VM and the state disk of NAME")),
-                        DeletesNode(Command("kubectl delete node NAME")),
+                        At("in the cloud", Sentence("delete the VM and the state disk of {name}")),
+                        DeletesNode(Command("kubectl delete node {name}")),
                         At("in the cloud",
                            Sentence("add one control-plane VM; it joins automatically"))},
              .manager =
                  {.name = "Constellation",
                   .replace = {At("in the cloud",
-                                 Sentence("delete the VM and the state disk of NAME")),
-                              Command("kubectl delete node NAME"),
+                                 Sentence("delete the VM and the state disk of {name}")),
+                              Command("kubectl delete node {name}"),
                               At("in the cloud",
                                  Sentence("add one control-plane VM; it joins automatically"))}}}}),
       {{.name = "talos",
@@ -58,21 +68,21 @@ std::vector<NodeKind> MakeKinds() {
        {.stop = "talosctl reboot, then rescue the disk offline; or let etcd-rescue apply kill etcd",
         .is_stopped = "the node is down",
         .start_note = "nothing to do; Talos starts etcd automatically",
-        .others = {Command("talosctl -n ADDRESS reset --graceful=false --reboot "
+        .others = {Command("talosctl -n {address} reset --graceful=false --reboot "
                            "--system-labels-to-wipe EPHEMERAL"),
                    Sentence(
                        "if etcd has its own volume (Talos 1.14 and later), use ETCD instead of "
                        "EPHEMERAL")},
         .manager = {.name = "Talos",
                     .replace = {InLine("if talosctl etcd members still lists it",
-                                       "talosctl -n HERE etcd remove-member MEMBER-ID")},
+                                       "talosctl -n {here} etcd remove-member {member_id}")},
                     .continues_with_others = true},
-        .etcdctl = {.program = "talosctl -n ADDRESS etcd"},
-        .told = Told::kByRow,
+        .lookups = {{"address", "talosctl get members"}},
+        .etcdctl = {.program = "talosctl -n {address} etcd", .told = Told::kByRow},
         .compacts = false,
         .edited_in = "the machine configuration (talosctl edit machineconfig)",
-        .launcher = "talosctl -n ADDRESS debug IMAGE --args /etcd-rescue",
-        .shut_down = "talosctl -n ADDRESS shutdown --force"}},
+        .launcher = "talosctl -n {address} debug IMAGE --args /etcd-rescue",
+        .shut_down = "talosctl -n {address} shutdown --force"}},
       {{.name = "openshift-two-nodes",
         .data_directory = "/var/lib/etcd",
         .signs = {"/var/lib/pacemaker/cib/cib.xml podman-etcd"},
@@ -93,35 +103,38 @@ std::vector<NodeKind> MakeKinds() {
                   "/var/lib/etcd/revision.json"},
         .manifest = "/etc/kubernetes/manifests/etcd-pod.yaml",
         .supervisor = Supervisor::kKubelet,
+        .has_fixed_names = true,
         .members = {.variable = "ALL_ETCD_ENDPOINTS"}},
-       {.stop = "mv /etc/kubernetes/manifests/etcd-pod.yaml /root/",
+       {.stop = kMoveManifestAway,
         .stopped_manifests = "/root",
         .is_stopped = kPodIsStopped,
-        .start = "mv /root/etcd-pod.yaml /etc/kubernetes/manifests/",
-        .others = {There(Sentence("boot the machine; it joins automatically")),
-                   Here(InLine("if the machine is lost",
-                               "oc delete machine -n openshift-machine-api MACHINE")),
-                   DeletesNode(Here(Sentence(
-                       "without the Machine API: oc delete node NAME, then reinstall the node")))},
+        .start = kMoveManifestBack,
+        .others =
+            {There(Sentence("boot the machine; it joins automatically")),
+             Here(InLine("if the machine is lost",
+                         "oc delete machine -n openshift-machine-api {machine}")),
+             DeletesNode(Here(Sentence(
+                 "without the Machine API: oc delete node {name}, then reinstall the node")))},
         .manager = {.name = "OpenShift's etcd operator",
-                    .replace = {Command("oc delete machine -n openshift-machine-api MACHINE"),
+                    .replace = {Command("oc delete machine -n openshift-machine-api {machine}"),
                                 Sentence("without the Machine API: follow \"Replacing an unhealthy "
                                          "etcd member\" in OpenShift's documentation")}},
         .undone_by = "if an old control plane node is still running, the etcd pod on this node "
                      "queries it at startup and may move the rescued data aside",
-        .hold_back = "ssh core@NAME sudo systemctl poweroff",
+        .hold_back = "ssh core@{name} sudo systemctl poweroff",
+        .lookups = {{"machine", "oc get machines -n openshift-machine-api -o wide"},
+                    {"name", "oc get nodes -o wide"}},
         .etcdctl = {.exec = "crictl exec",
                     .program =
                         "$(crictl ps -q --name '^etcdctl$') env -u ETCDCTL_ENDPOINTS etcdctl",
                     .endpoint = "https://localhost:2379",
-                    .needs_crictl = true},
-        .told = Told::kByRow,
+                    .needs_crictl = true,
+                    .told = Told::kByRow},
         .edited_in = "the etcd operator's configuration (oc edit etcd cluster)"}},
       With(UnitFamily(),
            {{.name = "kubespray", .signs = {"/etc/etcd.env"}, .manifest = "/etc/etcd.env"},
             {.undone_by = kRecoverPlaybook,
-             .etcdctl = {.program = "etcdctl.sh"},
-             .told = Told::kByRow}}),
+             .etcdctl = {.program = "etcdctl.sh", .told = Told::kByRow}}}),
       {{.name = "rke",
         .data_directory = "/var/lib/etcd",
         .signs = {"/opt/rke"},
@@ -130,35 +143,37 @@ std::vector<NodeKind> MakeKinds() {
        {.stop = "docker stop etcd",
         .is_stopped = "docker ps does not list etcd",
         .start = "docker start etcd",
-        .others = {Sentence("take NAME out of cluster.yml, then run rke up"),
-                   There("docker stop etcd; mv /var/lib/etcd /root/etcd-$(date +%s)"),
+        .others = {Sentence("take {name} out of cluster.yml, then run rke up"),
+                   There("docker stop etcd; mv {data_directory} /root/etcd-$(date +%s)"),
                    ConfirmReset(), Sentence("add the node to cluster.yml again, then run rke up")},
         .manager = {.name = "RKE", .continues_with_others = true},
         .etcdctl = {.exec = "docker exec",
                     .program = "etcd etcdctl",
-                    .has_endpoint_variable = true},
-        .told = Told::kByRow}},
+                    .has_endpoint_variable = true,
+                    .told = Told::kByRow}}},
       // On Ubuntu and RHEL. It lets etcdadm install to /usr/bin, others to /opt/bin.
       With(UnitFamily(), With(ClusterApiFamily(), {{.name = "eks-anywhere-etcdadm",
                                                     .signs = {"/usr/bin/etcdctl.sh"},
                                                     .manifest = "/etc/etcd/etcd.env"},
                                                    {.etcdctl = {.program = "/usr/bin/etcdctl.sh",
-                                                                .has_endpoint_variable = true},
-                                                    .told = Told::kByRow}})),
+                                                                .has_endpoint_variable = true,
+                                                                .told = Told::kByRow}}})),
       // `join` adds a voter first, then fetches etcd: should that fail, the survivor would have no
       // majority. So `download` comes before.
-      With(UnitFamily(),
-           {{.name = "etcdadm", .signs = {"/etc/etcd/etcd.env"}, .manifest = "/etc/etcd/etcd.env"},
-            {.others =
-                 {There("mkdir -p /etc/etcd/pki; scp root@HERE:/etc/etcd/pki/ca.* /etc/etcd/pki/"),
-                  Here("v=$(/opt/bin/etcd --version | sed -n 's/^etcd Version: //p')"),
-                  Here("echo \"etcdadm download --version $v && etcdadm join https://HERE:2379 "
-                       "--version $v\""),
-                  There(Sentence("run the join command that the previous step prints"))},
-             .undone_by = "do not run etcdadm init or etcdadm reset on this node: both delete this "
-                          "data directory",
-             .etcdctl = {.program = "/opt/bin/etcdctl.sh", .has_endpoint_variable = true},
-             .told = Told::kByRow}}),
+      With(
+          UnitFamily(),
+          {{.name = "etcdadm", .signs = {"/etc/etcd/etcd.env"}, .manifest = "/etc/etcd/etcd.env"},
+           {.others =
+                {There("mkdir -p /etc/etcd/pki; scp root@{here}:/etc/etcd/pki/ca.* /etc/etcd/pki/"),
+                 Here("v=$(/opt/bin/etcd --version | sed -n 's/^etcd Version: //p')"),
+                 Here("echo \"etcdadm download --version $v && etcdadm join https://{here}:2379 "
+                      "--version $v\""),
+                 There(Sentence("run the join command that the previous step prints"))},
+            .undone_by = "do not run etcdadm init or etcdadm reset on this node: both delete this "
+                         "data directory",
+            .etcdctl = {.program = "/opt/bin/etcdctl.sh",
+                        .has_endpoint_variable = true,
+                        .told = Told::kByRow}}}),
       // Gentoo's package has a unit of systemd, too.
       With(UnitFamily(),
            {{.name = "openrc",
@@ -166,9 +181,9 @@ std::vector<NodeKind> MakeKinds() {
              .others_signs = {kAdmin, kPodManifest, "/lib/systemd/systemd", "/etc/default/etcd"},
              .unit = "/etc/init.d/etcd",
              .supervisor = Supervisor::kOpenRc},
-            {.stop = "rc-service etcd stop",
-             .is_stopped = "rc-service etcd status prints stopped",
-             .start = "rc-service etcd start"}}),
+            {.stop = "rc-service {unit} stop",
+             .is_stopped = "rc-service {usual_unit} status prints stopped",
+             .start = "rc-service {usual_unit} start"}}),
       With(UnitFamily(),
            {{.name = "service",
              .signs = {"etcd"},
@@ -178,17 +193,14 @@ std::vector<NodeKind> MakeKinds() {
                            .signs = {"etcd-member", "/etc/flatcar", "/etc/coreos"},
                            .others_signs = {kAdmin, kPodManifest, "/var/lib/kubelet"},
                            .unit = "etcd-member",
-                           .supervisor = Supervisor::kSystemd},
-                          {.stop = "systemctl stop etcd-member",
-                           .is_stopped = "systemctl is-active etcd-member prints inactive",
-                           .start = "systemctl start etcd-member"}}),
+                           .has_fixed_names = true}}),
       With(PodFamily(),
            With(ClusterApiFamily(), {{.name = "cluster-api", .signs = {"/run/cluster-api"}}})),
       With(PodFamily(), {{.name = "minikube",
                           .data_directory = "/var/lib/minikube/etcd",
                           .signs = {"/var/lib/minikube/certs"}},
                          {.others = {DeletesNode(At("on the minikube host",
-                                                    Command("minikube node delete NAME"))),
+                                                    Command("minikube node delete {name}"))),
                                      InLine("then", "minikube node add --control-plane")}}}),
       With(
           PodFamily(),
@@ -204,35 +216,33 @@ std::vector<NodeKind> MakeKinds() {
             // For a minute after the loss its Node is still Ready, and whoever joins under that name is
             // refused.
             .others = {There("kubeadm reset -f"), ConfirmReset(),
-                       DeletesNode(
-                           Here("kubectl --kubeconfig=/etc/kubernetes/admin.conf delete node NAME "
-                                "--ignore-not-found")),
+                       DeletesNode(Here(
+                           "kubectl --kubeconfig=/etc/kubernetes/admin.conf delete node {name} "
+                           "--ignore-not-found")),
                        Here("k=$(kubeadm init phase upload-certs --upload-certs | tail -1)"),
                        Here("kubeadm token create --print-join-command --certificate-key $k"),
                        There(Sentence("run the join command that the previous step prints"))}}}),
       // Nothing of Kubernetes is there, and nothing says how etcd is started.
       {{.name = "plain", .data_directory = "/var/lib/etcd"}},
-      // What people start with Docker or Podman; CONTAINER stands for its name.
+      // What people start with Docker or Podman.
       {{.name = "container",
         .data_directory = "/var/lib/etcd",
         .supervisor = Supervisor::kContainer},
-       {.stop = "docker stop CONTAINER",
-        .is_stopped = "docker ps does not list CONTAINER",
-        .start = "docker start CONTAINER",
-        .etcdctl = {.exec = "docker exec", .program = "CONTAINER etcdctl"},
-        .told = Told::kInContainer}},
-      {{.name = "kubespray-events",
-        .data_directory = "/var/lib/etcd-events",
-        .manifest = "/etc/etcd-events.env",
-        .form = ManifestForm::kVariables,
-        .unit = "etcd-events",
-        .supervisor = Supervisor::kSystemd},
-       {.stop = "systemctl stop etcd-events",
-        .is_stopped = "systemctl is-active etcd-events prints inactive",
-        .start = "systemctl start etcd-events",
-        .undone_by = kRecoverPlaybook,
-        .etcdctl = {.program = "etcdctl.sh", .endpoint = "https://127.0.0.1:2383"},
-        .told = Told::kByRow}},
+       {.stop = "{runtime} stop {container}",
+        .is_stopped = "{runtime} ps does not list {container}",
+        .start = "{runtime} start {container}",
+        .etcdctl = {.exec = "{runtime} exec",
+                    .program = "{container} etcdctl",
+                    .told = Told::kInContainer}}},
+      With(UnitFamily(), {{.name = "kubespray-events",
+                           .data_directory = "/var/lib/etcd-events",
+                           .manifest = "/etc/etcd-events.env",
+                           .unit = "etcd-events",
+                           .has_fixed_names = true},
+                          {.undone_by = kRecoverPlaybook,
+                           .etcdctl = {.program = "etcdctl.sh",
+                                       .endpoint = "https://127.0.0.1:2383",
+                                       .told = Told::kByRow}}}),
       With(PodFamily(), With(ClusterApiFamily(), {{.name = "cluster-api-azure",
                                                    .data_directory = "/var/lib/etcddisk/etcd"}})),
       With(
@@ -240,18 +250,19 @@ std::vector<NodeKind> MakeKinds() {
           {{.name = "eks-anywhere",
             .data_directory = "/var/lib/etcd/data",
             .manifest = "/etc/kubernetes/manifests/etcd",
-            .supervisor = Supervisor::kKubelet},
-           {.stop = "mv /etc/kubernetes/manifests/etcd /root/",
+            .supervisor = Supervisor::kKubelet,
+            .has_fixed_names = true},
+           {.stop = kMoveManifestAway,
             .stopped_manifests = "/root",
             .is_stopped = kPodIsStopped,
-            .start = "mv /root/etcd /etc/kubernetes/manifests/",
+            .start = kMoveManifestBack,
             // As root's shell there has it (`sheltie`).
             .etcdctl = {.program = "ctr -n k8s.io t exec --exec-id etcdctl $(ctr -n k8s.io c ls | "
                                    "grep -w etcd-io | tail -1 | cut -d ' ' -f1) etcdctl",
                         .tls =
                             "--cacert=/var/lib/etcd/pki/ca.crt --cert=/var/lib/etcd/pki/server.crt "
-                            "--key=/var/lib/etcd/pki/server.key"},
-            .told = Told::kByRow}}),
+                            "--key=/var/lib/etcd/pki/server.key",
+                        .told = Told::kByRow}}}),
       With(K3sFamily(),
            With(RancherFamily(), {{.name = "rancher-k3s",
                                    .signs = {"/etc/rancher/k3s/config.yaml.d/50-rancher.yaml"}}})),
@@ -262,20 +273,18 @@ std::vector<NodeKind> MakeKinds() {
             .signs = {"/etc/init.d/k3s"},
             .unit = "/etc/init.d/k3s",
             .supervisor = Supervisor::kOpenRc},
-           {.stop = "rc-service k3s stop",
-            .is_stopped = "rc-service k3s status prints stopped",
-            .start = "rc-service k3s start",
-            .renew = {At("on each server", Command("rc-service k3s restart"))},
-            .others =
-                {There(
-                     "rc-service k3s stop; mv /var/lib/rancher/k3s/server/db /root/db-$(date +%s)"),
-                 ConfirmReset(),
-                 DeletesNode(Here("k3s kubectl delete node NODE --ignore-not-found")),
-                 Here("cat /var/lib/rancher/k3s/server/token"),
-                 There(Sentence("in /etc/rancher/k3s/config.yaml, set `token` to the token "
-                                "printed above and `server` to https://HERE:6443 (and take "
-                                "--server and --cluster-init out of /etc/init.d/k3s)")),
-                 There("rc-service k3s start")}}}),
+           {.stop = "rc-service {unit} stop",
+            .is_stopped = "rc-service {usual_unit} status prints stopped",
+            .start = "rc-service {usual_unit} start",
+            .renew = {At("on each server", Command("rc-service {unit} restart"))},
+            .others = {There("rc-service {unit} stop; mv {home}/server/db /root/db-$(date +%s)"),
+                       ConfirmReset(),
+                       DeletesNode(Here("k3s kubectl delete node {node} --ignore-not-found")),
+                       Here("cat {usual_home}/server/token"),
+                       There(Sentence("in {usual_settings}, set `token` to the token "
+                                      "printed above and `server` to https://{here}:6443 (and take "
+                                      "--server and --cluster-init out of /etc/init.d/k3s)")),
+                       There("rc-service {usual_unit} start")}}}),
       With(K3sFamily(), {{.name = "k3s"}}),
       With(Rke2Family(),
            With(RancherFamily(), {{.name = "rancher-rke2",
@@ -322,20 +331,20 @@ std::vector<NodeKind> MakeKinds() {
         .others = {Here("snap stop k8s"),
                    Here("/snap/k8s/current/bin/k8sd cluster-recover "
                         "--state-dir=/var/snap/k8s/common/var/lib/k8sd/state"),
-                   Here("snap start k8s"), DeletesNode(Here("k8s remove-node --force NAME")),
+                   Here("snap start k8s"), DeletesNode(Here("k8s remove-node --force {name}")),
                    Here("snap list k8s"),
                    There(Sentence("snap remove --purge k8s; snap install k8s --classic "
                                   "--channel=TRACKING, with the channel that snap list shows")),
-                   ConfirmReset(), Here("k8s get-join-token NAME"),
+                   ConfirmReset(), Here("k8s get-join-token {name}"),
                    There(
                        Sentence("k8s join-cluster with the token that the previous step prints"))},
         .manager =
             {.name = "k8sd",
              .replace =
-                 {Here("k8s remove-node --force NAME"),
+                 {Here("k8s remove-node --force {name}"),
                   There(Sentence(
                       "snap remove --purge k8s, then install it again from the same channel")),
-                  ConfirmReset(), Here("k8s get-join-token NAME"),
+                  ConfirmReset(), Here("k8s get-join-token {name}"),
                   There(
                       Sentence("k8s join-cluster with the token that the previous step prints"))}},
         .etcdctl = {.program = "etcdctl",
@@ -354,7 +363,7 @@ std::vector<NodeKind> MakeKinds() {
        {.stop = "snap stop etcd",
         .is_stopped = "snap services etcd shows inactive",
         .start = "snap start etcd",
-        .others = {Here("systemctl start $(basename -a /etc/systemd/system/jujud-*.service)"),
+        .others = {Here(kStartJujuAgents),
                    At("on the Juju client",
                       Sentence("juju remove-unit --force etcd/N, for each lost unit N")),
                    InLine("then", "juju add-unit etcd -n 2")},
@@ -366,72 +375,71 @@ std::vector<NodeKind> MakeKinds() {
         .undone_by =
             "the charm's agent may rewrite etcd's configuration and start etcd during the rescue",
         .hold_back = "systemctl stop $(basename -a /etc/systemd/system/jujud-*.service)",
+        .resume = kStartJujuAgents,
         .etcdctl =
             {.program = "etcd.etcdctl",
              .tls = "--cacert=/var/snap/etcd/common/ca.crt --cert=/var/snap/etcd/common/client.crt "
-                    "--key=/var/snap/etcd/common/client.key"},
-        .told = Told::kByRow}},
+                    "--key=/var/snap/etcd/common/client.key",
+             .told = Told::kByRow}}},
       KopsFamily(),
       With(KopsFamily(), {{.name = "kops",
                            .data_directory = "/mnt/disks/*/data/*",
                            .signs = {"/mnt/disks/*/state"},
                            .names_current = "/mnt/disks/*/state"}}),
       // Its ConfigMap can stay as it is. etcd-druid never sets `ordinals` back.
-      {{.name = "gardener",
-        .data_directory = "/new.etcd",
-        .supervisor = Supervisor::kStatefulSet,
-        .supervision = kRestartedPod,
-        .places = kRoot},
-       {.stop = "kubectl scale statefulset etcd-main --replicas=0",
-        .is_stopped = "kubectl get pods lists no etcd-main-N",
-        .start_note = "run only the survivor's pod (ordinal N); at startup, the pod waits a minute "
-                      "for the other members",
-        .start = "kubectl patch statefulset etcd-main --type=merge -p "
-                 "'{\"spec\":{\"replicas\":1,\"ordinals\":{\"start\":N}}}'",
-        .others = {InLine("for each lost member", "kubectl delete pvc main-etcd-etcd-main-N"),
-                   Command("kubectl patch statefulset etcd-main --type=merge -p "
-                           "'{\"spec\":{\"replicas\":3,\"ordinals\":null}}'"),
-                   Explained("the members join automatically within a few minutes; then",
-                             "kubectl annotate etcd etcd-main "
-                             "druid.gardener.cloud/suspend-etcd-spec-reconcile- "
-                             "druid.gardener.cloud/disable-etcd-component-protection-")},
-        .manager = {.name = "Gardener's etcd-druid",
-                    .replace = {Command("kubectl delete pvc main-etcd-NAME --wait=false"),
-                                Command("kubectl delete pod NAME")}},
-        .undone_by =
-            "etcd-druid reverts changes to the StatefulSet, and its webhook rejects scaling",
-        .hold_back =
-            "kubectl annotate etcd etcd-main druid.gardener.cloud/suspend-etcd-spec-reconcile= "
-            "druid.gardener.cloud/disable-etcd-component-protection=",
-        .told = Told::kByRow,
-        // gardener/etcd-wrapper, docs/deployment/ops.md
-        .no_etcdctl =
-            "kubectl debug -it SURVIVOR --image=IMAGE --target=etcd, where IMAGE is etcd-wrapper's "
-            "operations image; in that container, print-etcd-cheatsheet shows the arguments for "
-            "etcdctl"}},
+      With(
+          SetFamily(),
+          {{.name = "gardener", .data_directory = "/new.etcd", .namespace_file = "/safe_guard"},
+           {.start_note =
+                "run only the survivor's pod (ordinal {n}); at startup, the pod waits a minute "
+                "for the other members",
+            .start = kRunOnlySurvivor,
+            .others = {InLine("delete the volumes of the lost members",
+                              "kubectl -n {namespace} delete pvc {template}-{lost_pods}"),
+                       Command(
+                           "kubectl -n {namespace} patch statefulset {statefulset} --type=merge -p "
+                           "'{\"spec\":{\"replicas\":{replicas},\"ordinals\":null}}'"),
+                       Explained("the members join automatically within a few minutes; then",
+                                 kResumeDruid)},
+            .manager = {.name = "Gardener's etcd-druid", .replace = DeleteClaimAndPod()},
+            .undone_by =
+                "etcd-druid reverts changes to the StatefulSet, and its webhook rejects scaling",
+            .hold_back = "kubectl -n {namespace} annotate etcd {statefulset} "
+                         "druid.gardener.cloud/suspend-etcd-spec-reconcile= "
+                         "druid.gardener.cloud/disable-etcd-component-protection=",
+            .resume = kResumeDruid,
+            .etcdctl = {.told = Told::kByRow},
+            // gardener/etcd-wrapper, docs/deployment/ops.md
+            .no_etcdctl = "kubectl -n {namespace} debug -it {survivor} --image=IMAGE "
+                          "--target=etcd, where IMAGE is etcd-wrapper's "
+                          "operations image; in that container, print-etcd-cheatsheet shows the "
+                          "arguments for "
+                          "etcdctl"}}),
       With(SetFamily(),
            {{.name = "bitnami",
              .data_directory = "/data",
              .signs = {"/data/member_id", "/data/new_member_envs"},
-             .service_suffix = "-headless"},
+             .service_suffix = "-headless",
+             .claim_template = "data"},
             {// Its start script asks as many members as there are, by number from 0 on: another one
              // alone is never found, and who is to join founds a new cluster.
              .start_note = "pod 0 must start first. If the survivor is another pod, copy this data "
                            "directory to the volume of pod 0, and run etcd-rescue apply DIR "
                            "--peer-url=URL there, with the peer URL of pod 0",
-             .start = "kubectl scale statefulset etcd --replicas=1",
+             .start = "kubectl -n {namespace} scale statefulset {statefulset} --replicas=1",
              // With the state `new`, the script waits for all pods and founds a second cluster.
              .others = {Explained("only with chart 10 or older (Helm: initialClusterState), make "
                                   "pods with empty volumes join",
-                                  "kubectl set env statefulset/etcd "
+                                  "kubectl -n {namespace} set env statefulset/{statefulset} "
                                   "ETCD_INITIAL_CLUSTER_STATE=existing"),
-                        Command("kubectl delete pvc data-NAME"),
-                        Sentence("scale up by one pod (or delete pod NAME if it exists), and wait "
+                        Command(kDeleteClaim),
+                        Sentence("scale up by one pod (or delete pod {pod} if it exists), and wait "
                                  "until it has joined")},
              .undone_by =
                  "if disaster recovery is enabled, the chart's start script deletes the data "
                  "directory when no other member responds",
-             .hold_back = "kubectl set env statefulset/etcd ETCD_DISASTER_RECOVERY=no"}}),
+             .hold_back = "kubectl -n {namespace} set env statefulset/{statefulset} "
+                          "ETCD_DISASTER_RECOVERY=no"}}),
       With(SetFamily(),
            {{.name = "statefulset", .data_directory = "/data"},
             {.others =
@@ -440,48 +448,52 @@ std::vector<NodeKind> MakeKinds() {
                       "Bitnami's chart: start pod 0, set initialClusterState=existing (chart 10 or "
                       "older), and scale up by one pod with an empty volume at a time")},
              .undone_by = "the HyperShift operator reverts changes to the number of replicas",
-             .hold_back = "kubectl patch hostedcluster CLUSTER --type=merge -p "
-                          "'{\"spec\":{\"pausedUntil\":\"true\"}}'"}}),
+             .hold_back =
+                 "kubectl -n {cluster_namespace} patch hostedcluster {cluster} --type=merge -p "
+                 "'{\"spec\":{\"pausedUntil\":\"true\"}}'",
+             .resume =
+                 "kubectl -n {cluster_namespace} patch hostedcluster {cluster} --type=merge -p "
+                 "'{\"spec\":{\"pausedUntil\":null}}'",
+             .lookups = {{"cluster_namespace", "kubectl get hostedclusters -A"},
+                         {"cluster", "kubectl get hostedclusters -A"}}}}),
       // Its etcd-launcher asks as many as there are replicas, from etcd-0 on: one alone does not
       // start.
-      With(SetFamily(),
-           {{.name = "kubermatic", .data_directory = "/pod_*"},
-            {.start_note =
-                 "first delete the volume of each lost member, with kubectl delete pvc data-NAME",
-             .start = "kubectl scale statefulset etcd --replicas=3",
-             .others = {Sentence("nothing to do: etcd-launcher adds the members one at a time"),
-                        InLine("then",
-                               "kubectl patch cluster CLUSTER --type=merge -p "
-                               "'{\"spec\":{\"pause\":false}}'")},
-             .manager = {.name = "Kubermatic's etcd-launcher",
-                         .replace = {Command("kubectl delete pvc data-NAME --wait=false"),
-                                     Command("kubectl delete pod NAME")}},
-             .undone_by = "Kubermatic's controller reverts changes to the StatefulSet",
-             .hold_back =
-                 "kubectl patch cluster CLUSTER --type=merge -p '{\"spec\":{\"pause\":true}}'"}}),
+      With(
+          SetFamily(),
+          {{.name = "kubermatic", .data_directory = "/pod_*", .claim_template = "data"},
+           {.start_note = "first delete the volume of each lost member, with kubectl -n "
+                          "{namespace} delete pvc {template}-{pod}",
+            .start = "kubectl -n {namespace} scale statefulset {statefulset} --replicas={replicas}",
+            .others = {Sentence("nothing to do: etcd-launcher adds the members one at a time"),
+                       InLine("then", kResumeKubermatic)},
+            .manager = {.name = "Kubermatic's etcd-launcher", .replace = DeleteClaimAndPod()},
+            .undone_by = "Kubermatic's controller reverts changes to the StatefulSet",
+            .hold_back =
+                "kubectl patch cluster {cluster} --type=merge -p '{\"spec\":{\"pause\":true}}'",
+            .resume = kResumeKubermatic,
+            .lookups = {{"cluster", "kubectl get clusters"}}}}),
       With(SetFamily(),
            {{.name = "k3k",
              .data_directory = "/server/db/etcd",
              .supervisor = Supervisor::kStatefulSet,
              .tombstone = "tombstone"},
-            {.stop = "kubectl scale statefulset k3k-CLUSTER-server --replicas=0",
-             .is_stopped = "kubectl get pods lists no k3k-CLUSTER-server-N",
-             .start_note = "run only the survivor's pod (ordinal N)",
-             .start = "kubectl patch statefulset k3k-CLUSTER-server --type=merge -p "
-                      "'{\"spec\":{\"replicas\":1,\"ordinals\":{\"start\":N}}}'",
-             .others = {Explained("empty the volumes of the lost members, and create the directory "
+            {.others = {Explained("empty the volumes of the lost members, and create the directory "
                                   "server/db/etcd in the volume of pod 0; without that directory, "
                                   "pod 0 would start a new cluster. Then",
-                                  "kubectl -n k3k-system scale deployment k3k --replicas=1"),
+                                  kResumeK3k),
                         Sentence(
                             "k3k's controller then starts the pods, and they join the cluster")},
              .manager = {.name = "K3s",
                          .replace = {At("in the virtual cluster",
-                                        Command("kubectl delete node NODE --ignore-not-found")),
+                                        Command("kubectl delete node {node} --ignore-not-found")),
                                      Sentence("then: delete this pod and its volume; the new pod "
                                               "joins automatically")}},
              .undone_by = "k3k's controller reverts changes to the StatefulSet",
-             .hold_back = "kubectl -n k3k-system scale deployment k3k --replicas=0"}}),
+             .hold_back =
+                 "kubectl -n {controller_namespace} scale deployment {controller} --replicas=0",
+             .resume = kResumeK3k,
+             .lookups = {{"controller_namespace", "kubectl get deployments -A | grep k3k"},
+                         {"controller", "kubectl get deployments -A | grep k3k"}}}}),
       With(SetFamily(), {{.name = "statefulset-volume",
                           .data_directory = "/volumes/*/*/mount",
                           .places = kNowhere}}),

@@ -102,6 +102,8 @@ struct KindLayout {
   std::string_view program = "etcd";  // the process that etcd runs in
   Supervisor supervisor = Supervisor::kUnknown;
   std::string_view container = {};  // the name of etcd's container, if it is always the same
+  // The distribution does not let an operator change `unit` and `manifest`.
+  bool has_fixed_names = false;
   // What holds for every node of this kind, although no file shows it.
   Supervision supervision = {};
   // Of a volume that is no root file system: where it is mounted.
@@ -135,52 +137,22 @@ struct KindLayout {
   std::string_view keys_read_first = {};
   // For a chart: how the name of its headless service ends.
   std::string_view service_suffix = {};
+  // For a StatefulSet: the name of its volumeClaimTemplate, if that cannot be changed, and a file on
+  // the volume that has the namespace.
+  std::string_view claim_template = {};
+  std::string_view namespace_file = {};
+  // If every node has several etcds: their peer ports, and the names of their clusters.
+  std::map<int, std::string_view> clusters_by_port = {};
 };
 
 struct NodeKind : KindLayout {
   KindProcedures procedures = {};
-
-  // Whether etcdctl's command also works on the other nodes: it names no pod, and needs no
-  // installation.
-  bool is_etcdctl_portable() const {
-    return supervisor != Supervisor::kWorker && procedures.no_etcdctl.empty();
-  }
 };
 
 // The last one is for everything that is not known.
 std::span<const NodeKind> NodeKinds();
 // By its name, which must be one.
 const NodeKind& KindOf(std::string_view name);
-// The same row with another path in the place of one, in its own paths and its commands. It is kept
-// until the program ends.
-const NodeKind& WithPath(const NodeKind& kind, std::string_view usual, std::string_view path);
-// The same for a distribution whose directory was moved to `home`.
-const NodeKind& WithHome(const NodeKind& kind, std::string_view home);
-// The same with `phrase` replaced in its commands. `shell_text` must be quoted already.
-const NodeKind& WithPhrase(const NodeKind& kind, std::string_view phrase,
-                           const std::string& shell_text);
-// The same for a node that lacks a program. `install` says how to get it.
-const NodeKind& WithMissingProgram(const NodeKind& kind, const std::string& install);
-// The same with another service that starts its etcd.
-const NodeKind& WithUnit(const NodeKind& kind, std::string_view unit);
-// The row of a service whose program has an etcd built in, and shares its log with that.
-const NodeKind& BuiltInto(std::string_view unit);
-// The same with all that etcdctl has to be told.
-const NodeKind& WithEtcdctl(const NodeKind& kind, const Etcdctl& etcdctl);
-// The same with an etcdctl that runs in another place, and therefore sees other paths.
-const NodeKind& WithEtcdctl(const NodeKind& kind, const Etcdctl& etcdctl, Told told);
-
-// The same for the StatefulSet `name`. Both names must be DNS labels; the namespace may be empty.
-const NodeKind& WithStatefulSet(const NodeKind& kind, std::string_view name,
-                                std::string_view name_space);
-
-// The same for one pod of a StatefulSet, on the node that runs it. Scaling or deleting the pod would
-// unmount its volume, so etcd is stopped and started through kubelet.
-const NodeKind& OnWorker(const NodeKind& kind, std::string_view pod_uid, const Kubelet& kubelet);
-
-// The same with other commands that stop and start etcd.
-const NodeKind& WithStopAndStart(const NodeKind& kind, const std::string& stop,
-                                 const std::string& start_note, const std::string& start);
 
 // Returns whether kubelet starts this kind's etcd from the file `manifest`.
 inline bool IsStaticPod(const NodeKind& kind) {

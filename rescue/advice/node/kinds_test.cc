@@ -3,6 +3,8 @@
 #include <catch2/catch_test_macros.hpp>
 #include <ranges>
 
+#include "rescue/advice/node/node_commands.h"
+#include "rescue/advice/node/node_testing.h"
 #include "tests/support/fixtures.h"
 
 namespace rescue::node {
@@ -62,12 +64,14 @@ TEST_CASE("StepsAreThoseOfTheDistributionsSources") {
       {"k0s", &KindProcedures::others, "before k0s 1.35.5 a new member votes at once"}};
   for (const Expected& step : kSteps) {
     INFO(step.kind << ": " << step.says);
-    CHECK(TextOf(KindOf(step.kind).procedures.*step.where).contains(step.says));
+    CHECK(TextOf(StepsFor(testing::UsualNode(step.kind), KindOf(step.kind).procedures.*step.where))
+              .contains(step.says));
   }
-  CHECK(KindOf("kops").procedures.no_etcdctl.contains("install it"));
-  CHECK(KindOf("canonical-kubernetes").procedures.no_etcdctl.contains("install it"));
-  CHECK(KindOf("gardener").procedures.no_etcdctl.contains("kubectl debug -it SURVIVOR"));
-  CHECK(KindOf("eks-anywhere").procedures.etcdctl.program.contains("ctr -n k8s.io t exec"));
+  CHECK(KindOf("kops").procedures.no_etcdctl.source().contains("install it"));
+  CHECK(KindOf("canonical-kubernetes").procedures.no_etcdctl.source().contains("install it"));
+  CHECK(KindOf("gardener").procedures.no_etcdctl.source().contains("debug -it {survivor}"));
+  CHECK(
+      KindOf("eks-anywhere").procedures.etcdctl.program.source().contains("ctr -n k8s.io t exec"));
 }
 
 // Somebody will type it on the wrong machine: what happens then has been thought of.
@@ -84,11 +88,14 @@ TEST_CASE("EveryCommandThatStopsOrDeletesSomethingIsListed") {
   constexpr std::string_view kWords[] = {"stop ",  "rm -", "mv ",     "delete ",    "remove",
                                          "reset ", "wipe", "restart", "--replicas", "purge"};
   for (const NodeKind& kind : NodeKinds()) {
+    const Node host = testing::UsualNode(kind.name);
+    const KindProcedures& row = kind.procedures;
+    const auto [note, start] = HowToStart(host);
     for (const std::string& steps :
-         {fmt::format("{}\n{}\n{}\n{}", kind.procedures.stop, kind.procedures.start_note,
-                      kind.procedures.start, kind.procedures.hold_back),
-          TextOf(kind.procedures.first_start), TextOf(kind.procedures.restart),
-          TextOf(kind.procedures.renew), TextOf(kind.procedures.others)}) {
+         {StopCommand(host).shell, note, start.shell, CommandFor(host, row.hold_back).shell,
+          CommandFor(host, row.resume).shell, TextOf(StepsFor(host, row.first_start)),
+          TextOf(StepsFor(host, row.restart)), TextOf(StepsFor(host, row.renew)),
+          TextOf(StepsFor(host, row.others))}) {
       for (const auto part : std::views::split(steps, '\n')) {
         const std::string_view line(part);
         const auto is_in = [&](std::string_view word) { return line.contains(word); };

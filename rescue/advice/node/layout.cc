@@ -1,7 +1,6 @@
 #include "rescue/advice/node/layout.h"
 
 #include "rescue/advice/node/configured.h"
-#include "rescue/advice/node/etcdctl.h"
 #include "rescue/advice/node/program_version.h"
 #include "rescue/advice/node/unconfigured.h"
 #include "rescue/advice/node/unit.h"
@@ -49,22 +48,35 @@ void AddWarnings(const Manifest& manifest, const NodeFiles& files, Layout& layou
   }
 }
 
-// A unit that runs etcd in a container has its etcdctl there, too.
-const NodeKind& InContainer(const NodeKind& kind, const Container& container) {
-  // A row, which stays. NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter)
-  if (container.name.empty() || !kind.procedures.etcdctl.program.empty()) return kind;
-  return WithEtcdctl(kind,
-                     {.exec = container.runtime + " exec",
-                      .program = ShellWord(Printable(container.name, 200)) + " etcdctl"},
-                     Told::kInContainer);
+// Returns the node of `found`, with what the place of the data directory adds.
+Node DescribeHost(const NodeFiles& files, const Said& found, const Layout& layout) {
+  Node host = found.host;
+  const NodeKind& kind = *host.kind;
+  const std::string file = found.path.empty() ? host.home.source : files.Shown(found.path);
+  const std::string usual = host.PathOf(kind.data_directory);
+  if (!found.data_directory.empty()) {
+    host.data_directory = {found.data_directory, file};
+  } else if (kind.places.empty() && !usual.contains('*') && files.Find(usual + "/member")) {
+    host.data_directory = {usual, "the directory itself"};
+  }
+  if (layout.user) {
+    const std::string& starter = host.unit.is_known() ? host.unit.source : file;
+    host.owner = {layout.user->name, found.user ? starter : "the owner of the volume"};
+  }
+  if (const auto path =
+          kind.namespace_file.empty() ? std::nullopt : files.Find(kind.namespace_file)) {
+    const std::string text = files.Text(kind.namespace_file).value_or("");
+    if (IsDnsLabel(Trimmed(text)))
+      host.name_space = {std::string(Trimmed(text)), files.Shown(*path)};
+  }
+  return host;
 }
 
 }  // namespace
 
-Layout MakeLayout(std::string path, const NodeFiles& files, const NodeKind& kind,
-                  const Said& found) {
+Layout MakeLayout(std::string path, const NodeFiles& files, const Said& found) {
+  const NodeKind& kind = *found.host.kind;
   Layout layout;
-  layout.kind = &kind;
   layout.data_directory = std::move(path);
   layout.manifest = found.path;
   layout.etcd = found.manifest;
@@ -73,9 +85,9 @@ Layout MakeLayout(std::string path, const NodeFiles& files, const NodeKind& kind
   layout.covered_by = found.covered_by;
   layout.supervision = found.supervision;
   layout.user = found.user ? found.user : FindVolumeUser(files.view(), layout.data_directory);
-  layout.container = found.container;
-  layout.is_manifest_moved = found.is_manifest_moved;
-  const auto sqlite = kind.sqlite.empty() ? std::nullopt : files.Find(kind.sqlite);
+  layout.host = DescribeHost(files, found, layout);
+  const auto sqlite =
+      kind.sqlite.empty() ? std::nullopt : files.Find(found.host.PathOf(kind.sqlite));
   if (sqlite) layout.sqlite = files.Shown(*sqlite);
   layout.member_hosts = found.member_hosts;
   layout.log_file = found.log_file;
@@ -83,16 +95,16 @@ Layout MakeLayout(std::string path, const NodeFiles& files, const NodeKind& kind
   // A disk may lack what a running node has.
   const WithoutEtcd& signs = kind.without_etcd;
   if (files.is_machine() && !signs.worker.empty() && files.Find(signs.worker) &&
-      !files.Find(signs.server) && !IsEnabled(files, kind.unit)) {
+      !files.Find(signs.server) && !IsEnabled(files, found.host.unit.value)) {
     layout.without_etcd = fmt::format("it is a worker node, without {}", signs.server);
   }
-  for (const auto& [flag, file] : kind.tls) {
+  for (const auto& [flag, usual] : kind.tls) {
+    const std::string file = found.host.PathOf(usual);
     const auto place = files.Find(file);
     if (place) layout.tls[flag] = *place;
     if (place && layout.etcd) layout.etcd->tls.try_emplace(flag, file);
   }
   if (!found.manifest) return layout;
-  layout.kind = &WithArguments(InContainer(kind, found.container), *found.manifest);
   if (found.manifest->mounts.empty() && found.manifest->program.starts_with('/')) {
     const auto program = files.PathOf(found.manifest->program);
     if (program) layout.etcd->version = ReadEtcdVersion(files.view(), *program);
@@ -110,6 +122,7 @@ Layout MakeLayout(std::string path, const NodeFiles& files, const NodeKind& kind
   if (layout.log_directory == JoinPath(layout.data_directory, "member/wal")) {
     layout.log_named = layout.log_directory = "";
   }
+  TakeSettings(layout.host, *layout.etcd);
   AddWarnings(*found.manifest, files, layout);
   return layout;
 }
@@ -120,7 +133,7 @@ std::string PlaceOfFlags(const Layout& layout) {
     return fmt::format(
         "the Compose file, unit or command that creates container {}, and create it "
         "again",
-        Printable(layout.container.name, 80));
+        Printable(layout.host.container.value, 80));
   }
   return layout.manifest.empty() ? "" : "/" + layout.manifest;
 }
@@ -128,27 +141,6 @@ std::string PlaceOfFlags(const Layout& layout) {
 Supervision SupervisionOf(const NodeKind& kind, const Layout* layout) {
   return layout != nullptr && layout->supervision != Supervision() ? layout->supervision
                                                                    : kind.supervision;
-}
-
-std::vector<Setting> FactsOf(const Layout& layout) {
-  std::vector<Setting> facts;
-  if (!layout.etcd) return facts;
-  const Manifest& etcd = *layout.etcd;
-  const auto add = [&](std::string_view name, std::string value, const char* flag) {
-    const auto where = etcd.where.find(flag);
-    if (value.empty()) return;
-    facts.push_back(
-        {name, std::move(value), where == etcd.where.end() ? "" : where->second.Text()});
-  };
-  const auto list = [](const auto& texts) { return fmt::format("{}", fmt::join(texts, ",")); };
-  add("data directory", etcd.data_dir, "data-dir");
-  add("WAL directory", etcd.wal_dir, "wal-dir");
-  add("name", etcd.name, "name");
-  add("peer URLs", list(etcd.initial_advertise_peer_urls), "initial-advertise-peer-urls");
-  add("client URLs", list(etcd.advertise_client_urls), "advertise-client-urls");
-  add("quota", etcd.quota_backend_bytes, "quota-backend-bytes");
-  add("version", etcd.version, "");
-  return facts;
 }
 
 }  // namespace rescue::node

@@ -4,21 +4,13 @@
 // configuration of that kind of node, then the usual places.
 #pragma once
 
-#include "rescue/advice/node/kinds.h"
-#include "rescue/advice/node/manifest.h"
+#include "rescue/advice/node/node.h"
 #include "rescue/advice/node/node_files.h"
 #include "rescue/advice/node/pods.h"
 #include "rescue/common/base/base.h"
 #include "rescue/common/base/file.h"
 
 namespace rescue::node {
-
-struct Container {
-  std::string runtime;  // "docker"; empty if there is no container
-  std::string name;
-
-  bool operator==(const Container&) const = default;
-};
 
 // The user that etcd runs as.
 struct EtcdUser {
@@ -41,7 +33,7 @@ struct ConfigurationFault {
 // Paths are those of the view, without a slash in front; "" is its root in data_directory, and "is
 // not there" in the others.
 struct Layout {
-  const NodeKind* kind = &NodeKinds().back();
+  Node host;
   std::string data_directory;    // holds member/
   std::string manifest;          // what etcd is started with
   std::optional<Manifest> etcd;  // what that says
@@ -51,11 +43,7 @@ struct Layout {
   Variables tls;            // where the files of Manifest::tls are, by the same flags
   bool is_mounted = false;  // on another node's volume, which is mounted on this machine
   Supervision supervision;
-  Container container;             // that etcd runs in, if Docker or Podman knows it by a name
-  std::optional<EtcdUser> user;    // if its unit, its container or its volume shows one
-  bool is_manifest_moved = false;  // out of kubelet's directory
-  // Where the static pod's manifest is now, on the node, if it was moved out of kubelet's directory.
-  std::string moved_manifest;
+  std::optional<EtcdUser> user;  // if its unit, its container or its volume shows one
   // The node's etcd uses this data directory, and not the one that was asked for.
   std::string instead;
   std::string covered_by;                 // what the node mounts over it: "LABEL=etcd"
@@ -117,16 +105,6 @@ Layout LayoutOnMachine(const FileView& root, std::string_view data_directory,
 
 // Returns what the node's files show, or else what holds for its kind. `layout` may be null.
 Supervision SupervisionOf(const NodeKind& kind, const Layout* layout);
-
-// What the plan shows of the node's etcd, and where each of it was read.
-struct Setting {
-  std::string_view name;
-  std::string value;
-  std::string where;
-
-  bool operator==(const Setting&) const = default;
-};
-std::vector<Setting> FactsOf(const Layout& layout);
 
 // Constellation's node_state.json: without it a perfect etcd does not help, because the node's
 // disk mapper stops the boot before Kubernetes starts.

@@ -24,7 +24,7 @@ TEST_CASE("Finds everything on a Constellation state disk") {
   volume.Add("kubernetes/manifests/etcd.yaml", rescue::testing::kConstellationManifest);
   volume.Add("constellation/node_state.json", "{}");
   const Layout layout = volume.Find();
-  CHECK(layout.kind->name == "constellation");
+  CHECK(layout.host.kind->name == "constellation");
   CHECK(layout.data_directory == "var/lib/etcd");
   CHECK(layout.manifest == "kubernetes/manifests/etcd.yaml");
   CHECK(layout.warnings.empty());
@@ -37,7 +37,7 @@ TEST_CASE("Finds a Constellation disk whose manifest is gone or broken") {
   CHECK(volume.Find().manifest.empty());
   volume.Add("kubernetes/manifests/etcd.yaml", "[broken");
   const Layout layout = volume.Find();
-  CHECK(layout.kind->name == "constellation");
+  CHECK(layout.host.kind->name == "constellation");
   CHECK(layout.data_directory == "var/lib/etcd");
   CHECK(layout.manifest == "kubernetes/manifests/etcd.yaml");
 }
@@ -50,9 +50,9 @@ TEST_CASE("Flatcar's own etcd is no node of Kubernetes, though its unit is on an
     volume.Add("etc/systemd/system/etcd-member.service.d/20-clct-etcd-member.conf",
                "[Service]\nEnvironment=ETCD_NAME=m1\n");
   }
-  CHECK(volume.Find().kind->name == "etcd-member");
+  CHECK(volume.Find().host.kind->name == "etcd-member");
   volume.Add("etc/kubernetes/manifests/etcd.yaml", rescue::testing::kConstellationManifest);
-  CHECK(volume.Find().kind->name == "kubeadm");
+  CHECK(volume.Find().host.kind->name == "kubeadm");
 }
 
 TEST_CASE("A node's root says what belongs to an etcd whose data is on another disk") {
@@ -62,7 +62,7 @@ TEST_CASE("A node's root says what belongs to an etcd whose data is on another d
     root.Add("etc/kubernetes/manifests/etcd.yaml", WithDataDir("/var/lib/etcd", host_path));
     auto found = FindAbsent(*root.View());
     REQUIRE(found.size() == 1);
-    CHECK(found[0].kind->name == "kubeadm");
+    CHECK(found[0].host.kind->name == "kubeadm");
     CHECK(found[0].etcd);
     return std::pair(found[0].covered_by, found[0].data_directory);
   };
@@ -84,7 +84,7 @@ TEST_CASE("A machine without data says where they will be looked for") {
     const Inventory inventory = TakeInventory(*machine.View());
     const Layout* const found = inventory.awaited();
     REQUIRE(found);
-    return std::tuple(found->kind->name, found->data_directory, found->sqlite);
+    return std::tuple(found->host.kind->name, found->data_directory, found->sqlite);
   };
   using Place = std::tuple<std::string_view, std::string, std::string>;
   const std::string units = "etc/systemd/system/";
@@ -110,20 +110,20 @@ TEST_CASE("Finds a kubeadm node by its root or its /var, and a bare data directo
     root.AddMember("var/lib/etcd");
     root.Add("etc/kubernetes/manifests/etcd.yaml", rescue::testing::kConstellationManifest);
     const Layout layout = root.Find();
-    CHECK(layout.kind->name == "kubeadm");
+    CHECK(layout.host.kind->name == "kubeadm");
     CHECK(layout.data_directory == "var/lib/etcd");
     CHECK(layout.manifest == "etc/kubernetes/manifests/etcd.yaml");
   }
   {
     Volume var;
     var.AddMember("lib/etcd");
-    CHECK(var.Find().kind->name == "kubeadm");
+    CHECK(var.Find().host.kind->name == "kubeadm");
     CHECK(var.Find().data_directory == "lib/etcd");
   }
   {
     Volume bare;
     bare.AddMember("");
-    CHECK(bare.Find().kind->name == "bare");
+    CHECK(bare.Find().host.kind->name == "bare");
     CHECK(bare.Find().data_directory.empty());
   }
 }
@@ -159,7 +159,7 @@ TEST_CASE("Every kind of node is found on its volume and on the running machine"
       if (!kind.manifest.empty()) machine.Add(above + named(kind.manifest), "a: b");
       const std::string directory = fmt::format("/{}{}", above, path);
       const auto found = LayoutOnMachine(*machine.View(), directory);
-      CHECK(found.kind->name == kind.name);
+      CHECK(found.host.kind->name == kind.name);
       CHECK(found.manifest.empty() == kind.manifest.empty());
       CHECK(TakeInventory(*machine.View()).in_use() == std::vector{directory});
     }
@@ -168,23 +168,23 @@ TEST_CASE("Every kind of node is found on its volume and on the running machine"
     root.AddMember(path);
     root.Add("var/lib/dpkg/status");
     if (!kind.signs.front().empty()) root.Add(named(kind.signs.front()), sign_text(kind));
-    CHECK(root.Find().kind == &kind);
+    CHECK(root.Find().host.kind == &kind);
     CHECK(root.Find().data_directory == path);
     if (!kind.signs.front().empty()) continue;
     Volume var;
     var.AddMember(path.substr(4));
-    CHECK(var.Find().kind == &kind);
+    CHECK(var.Find().host.kind == &kind);
   }
 }
 
 TEST_CASE("Volumes as distributions lay them out") {
-  struct Node {
+  struct TestedNode {
     std::string_view kind;
     std::string data_directory;
     std::vector<std::string> files;
     std::string manifest;
   };
-  const Node nodes[] = {
+  const TestedNode nodes[] = {
       {"talos", "lib/etcd", {"system/overlays/x", "lib/kubelet/x"}, ""},
       {"openshift",
        "ostree/deploy/rhcos/var/lib/etcd",
@@ -222,13 +222,13 @@ TEST_CASE("Volumes as distributions lay them out") {
       {"kubeadm", "etcd", {"kubelet/x"}, ""},
       {"openshift", "lib/etcd", {"lib/etcd/revision.json", "lib/kubelet/x"}, ""},
   };
-  for (const Node& node : nodes) {
+  for (const TestedNode& node : nodes) {
     INFO(node.data_directory);
     Volume volume;
     volume.AddMember(node.data_directory);
     for (const auto& file : node.files) volume.Add(file, "x");
     const Layout layout = volume.Find();
-    CHECK(layout.kind->name == node.kind);
+    CHECK(layout.host.kind->name == node.kind);
     CHECK(layout.data_directory == node.data_directory);
     CHECK(layout.manifest == node.manifest);
   }
@@ -240,7 +240,7 @@ TEST_CASE("Of the directories on a kOps volume, the one that its state names") {
   volume.AddMember("data/new-token");
   volume.AddMember("data-trashcan/older-token");
   volume.Add("state", "\x0a\x09new-token\x12\x06etcd-a");
-  CHECK(volume.Find().kind->name == "kops");
+  CHECK(volume.Find().host.kind->name == "kops");
   CHECK(volume.Find().data_directory == "data/new-token");
 }
 
@@ -267,7 +267,7 @@ TEST_CASE("Two etcds on one node are two data directories") {
   CHECK(layout.others == std::vector<std::string>{"var/lib/etcd-events"});
   const auto events = FindLayout(*volume.View(), "var/lib/etcd-events");
   REQUIRE(events);
-  CHECK(events->kind->name == "kubespray-events");
+  CHECK(events->host.kind->name == "kubespray-events");
   const auto nothing = FindLayout(*volume.View(), "var/lib/other");
   REQUIRE_FALSE(nothing);
   CHECK(nothing.error().message.find("var/lib/other") != std::string::npos);

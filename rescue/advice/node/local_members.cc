@@ -186,7 +186,7 @@ std::vector<Layout> FindContainerLayouts(const FileView& root) {
       const auto path = files.PathOf(said.data_directory);
       if (!path) continue;
       Layout& layout = layouts.emplace_back();
-      layout.kind = said.kind;
+      layout.host = std::move(said.host);
       layout.data_directory = *path;
       layout.manifest = std::move(said.path);
       layout.etcd = std::move(said.manifest);
@@ -258,7 +258,8 @@ std::vector<LocalCluster> FindLocalClusters(const FileView& root,
   const auto add = [&](const Layout& layout, const std::string& directory) {
     if (compat::Contains(members, directory, &LocalMember::directory)) return;
     LocalMember& member = all.emplace_back(DescribeMember(root, layout, directory)).member;
-    if (read_member && member.has_data && layout.kind->data_directory.empty() && !layout.etcd) {
+    if (read_member && member.has_data && layout.host.kind->data_directory.empty() &&
+        !layout.etcd) {
       read_member(member);
       member.networks = {GuessProject(directory)};
     }

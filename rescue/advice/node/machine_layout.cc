@@ -1,8 +1,6 @@
 // Describes one data directory of a running machine, or of a volume that is mounted on it.
 #include "rescue/advice/node/address.h"
 #include "rescue/advice/node/configured.h"
-#include "rescue/advice/node/etcdctl.h"
-#include "rescue/advice/node/moved_manifest.h"
 #include "rescue/advice/node/unconfigured.h"
 
 namespace rescue::node {
@@ -90,7 +88,7 @@ Layout LayoutOnMachine(const FileView& root, std::string_view data_directory,
   for (const std::string& above : roots) {
     const Configured configured = ReadConfigured(root, above);
     Layout found = DescribeDirectory(configured, root, path);
-    if (found.kind->data_directory.empty() && found.covered_by.empty()) {
+    if (found.host.kind->data_directory.empty() && found.covered_by.empty()) {
       TakeUnread(configured, unread);
       continue;
     }
@@ -106,10 +104,13 @@ Layout LayoutOnMachine(const FileView& root, std::string_view data_directory,
     break;
   }
   layout.pod = PodOfDirectory(root, path);
-  if (layout.pod && layout.kind->data_directory.empty())
-    layout.kind = &KindOf("statefulset-volume");
+  if (layout.pod) {
+    if (layout.host.kind->data_directory.empty()) layout.host.kind = &KindOf("statefulset-volume");
+    TakePod(layout.host, *layout.pod, path);
+  }
   const auto runs = std::ranges::find(running, path, &Running::data_directory);
-  if (runs == running.end() && layout.kind->data_directory.empty() && layout.covered_by.empty()) {
+  if (runs == running.end() && layout.host.kind->data_directory.empty() &&
+      layout.covered_by.empty()) {
     if (auto mounted = LayoutOnMounted(root, path)) return *std::move(mounted);
     if (!unread.unread.empty() || !unread.faults.empty()) return unread;
   }
@@ -127,12 +128,13 @@ Layout LayoutOnMachine(const FileView& root, std::string_view data_directory,
     layout.log_named = runs->manifest.wal_dir;
     layout.log_directory = runs->log_directory;
     layout.tls = runs->tls;
-    if (layout.kind->checks_own_address) AdvertiseListenAddress(*layout.etcd);
-    layout.kind = &WithArguments(*layout.kind, runs->manifest, runs->tls);
+    if (layout.host.kind->checks_own_address) AdvertiseListenAddress(*layout.etcd);
+    TakeSettings(layout.host, runs->manifest, runs->tls);
+    layout.host.process = runs->process;
     layout.instead.clear();
     layout.covered_by.clear();
-  } else if (!is_said && !layout.pod && !layout.kind->data_directory.empty() &&
-             layout.kind->supervisor != Supervisor::kContainer) {
+  } else if (!is_said && !layout.pod && !layout.host.kind->data_directory.empty() &&
+             layout.host.supervisor() != Supervisor::kContainer) {
     // An etcd on another port, or in a pod or container of its own, runs beside this one and not in its place.
     const auto rival = std::ranges::find_if(running, [&](const Running& other) {
       return (!layout.etcd || PeerPortOf(other.manifest) == PeerPortOf(*layout.etcd)) &&
@@ -140,11 +142,13 @@ Layout LayoutOnMachine(const FileView& root, std::string_view data_directory,
     });
     if (rival != running.end()) layout.instead = rival->data_directory;
   }
-  if (layout.kind->data_directory.empty() && layout.covered_by.empty()) {
+  if (layout.host.kind->data_directory.empty() && layout.covered_by.empty()) {
     DescribeByPlace(root, layout);
   }
-  NoticeMovedManifest(root, path.starts_with(fmt::format("{}/", kHostRoot)) ? kHostRoot : "",
-                      runs == running.end() ? 0 : runs->process, layout);
+  // kubelet may leave etcd running although its manifest is gone, but it does not start it again.
+  if (layout.host.process != 0 && layout.host.lacks_manifest()) {
+    layout.supervision = {Fact::No(), Fact::No()};
+  }
   return layout;
 }
 

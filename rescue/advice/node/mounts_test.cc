@@ -30,7 +30,7 @@ TEST_CASE("ARootFileSystemWithAKubernetesDirectoryIsNotAStateDisk") {
   volume.AddMember("var/lib/etcd");
   volume.Add("kubernetes/README.md");
   volume.Add("etc/kubernetes/manifests/etcd.yaml", rescue::testing::kConstellationManifest);
-  CHECK(volume.Find().kind->name == "kubeadm");
+  CHECK(volume.Find().host.kind->name == "kubeadm");
 }
 
 }  // namespace

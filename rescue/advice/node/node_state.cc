@@ -39,7 +39,7 @@ bool IsControlPlane(const std::string& role) {
 
 Result<NodeState> ReadNodeState(const FileView& volume, const Layout& layout) {
   NodeState state;
-  if (!layout.kind->checks_disk) return state;
+  if (!layout.host.kind->checks_disk) return state;
   const auto complain = [&](std::string_view problem) {
     state.problems.push_back(fmt::format("{} {}: {}", kPath, problem, kConsequence));
     state.stops_boot = true;

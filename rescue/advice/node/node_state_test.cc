@@ -2,6 +2,7 @@
 #include <filesystem>
 
 #include "rescue/advice/node/layout.h"
+#include "rescue/advice/node/node_testing.h"
 #include "rescue/common/base/real_file_system.h"
 #include "tests/support/fixtures.h"
 
@@ -19,7 +20,7 @@ struct Disk {
   rescue::testing::TemporaryDirectory directory;
   Layout layout;
 
-  Disk() { layout.kind = &KindOf("constellation"); }
+  Disk() { layout.host = testing::UsualNode("constellation"); }
   void Write(ByteView content) {
     fs::create_directories(directory.path() / "constellation");
     rescue::testing::WriteFileBytes(directory.path() / "constellation/node_state.json", content);
@@ -94,7 +95,7 @@ TEST_CASE("The salt itself is never repeated") {
 
 TEST_CASE("Other layouts have no node state and no complaint") {
   Disk disk;
-  disk.layout.kind = &KindOf("kubeadm");
+  disk.layout.host = testing::UsualNode("kubeadm");
   CHECK(disk.Read() == NodeState{});
 }
 

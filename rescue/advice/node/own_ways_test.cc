@@ -2,6 +2,7 @@
 // for the one in use.
 #include <catch2/catch_test_macros.hpp>
 
+#include "rescue/advice/node/node_commands.h"
 #include "rescue/advice/node/volume_testing.h"
 
 namespace rescue::node {
@@ -171,7 +172,7 @@ TEST_CASE("Where people have put etcd by themselves, it is found, and never a fo
     }
     for (const auto& [path, text] : way.files) volume.Add(path, text);
     const Layout layout = volume.Find();
-    CHECK(layout.kind->name == way.kind);
+    CHECK(layout.host.kind->name == way.kind);
     Texts found = {layout.data_directory};
     std::ranges::copy(layout.others, std::back_inserter(found));
     CHECK(found == way.found);
@@ -220,9 +221,9 @@ TEST_CASE("A service of another name is stopped and started by it") {
   volume.AddMember("data/e3");
   volume.Add("etc/systemd/system/etcd3.service", Service("/usr/bin/etcd --data-dir /data/e3"));
   const Layout layout = volume.Find();
-  CHECK(layout.kind->procedures.stop == "systemctl stop etcd3");
-  CHECK(layout.kind->procedures.is_stopped == "systemctl is-active etcd3 prints inactive");
-  CHECK(layout.kind->procedures.start == "systemctl start etcd3");
+  CHECK(StopCommand(layout.host).InProse() == "systemctl stop etcd3");
+  CHECK(HowToSeeStop(layout.host) == "systemctl is-active etcd3 prints inactive");
+  CHECK(HowToStart(layout.host).command.shell == "systemctl start etcd3");
 }
 
 TEST_CASE("A container is stopped and started by its name, as one word") {
@@ -231,9 +232,9 @@ TEST_CASE("A container is stopped and started by its name, as one word") {
     volume.AddMember("data/etcd");
     volume.Add(std::string(kDocker), Docker(name, true));
     const Layout layout = volume.Find();
-    CHECK(layout.kind->procedures.stop == fmt::format("docker stop {}", word));
-    CHECK(layout.kind->procedures.is_stopped == fmt::format("docker ps does not list {}", word));
-    CHECK(layout.kind->procedures.start == fmt::format("docker start {}", word));
+    CHECK(StopCommand(layout.host).InProse() == fmt::format("docker stop {}", word));
+    CHECK(HowToSeeStop(layout.host) == fmt::format("docker ps does not list {}", word));
+    CHECK(HowToStart(layout.host).command.shell == fmt::format("docker start {}", word));
     CHECK(layout.etcd->name == "a");
   }
 }
@@ -250,7 +251,7 @@ TEST_CASE("What a container has in no volume is found in its own layer") {
                R"({"process":{"args":["etcd"],"env":[],"cwd":"/x"},"mounts":[],
                "root":{"path":"/var/lib/containers/storage/overlay/2c/merged"}})");
     CHECK(volume.Find().data_directory.ends_with(layer + "/x/default.etcd"));
-    CHECK(volume.Find().kind->procedures.stop == "podman stop e");
+    CHECK(StopCommand(volume.Find().host).InProse() == "podman stop e");
   }
 }
 
@@ -373,7 +374,7 @@ TEST_CASE("A new machine's service says who the member is before there is any da
   const Layout layout = LayoutOnMachine(*volume.View(), "/var/lib/etcd");
   REQUIRE(layout.etcd);
   CHECK(layout.etcd->name == "cp-9");
-  CHECK(layout.kind->procedures.start == "systemctl start etcd");
+  CHECK(HowToStart(layout.host).command.shell == "systemctl start etcd");
 }
 
 }  // namespace rescue::node

@@ -202,11 +202,6 @@ LoggedStart ParseLoggedStart(std::string_view log) {
   return start;
 }
 
-bool IsDnsLabel(const std::string& text) {
-  return !text.empty() && text.size() < 64 && text.front() != '-' &&
-         text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == std::string::npos;
-}
-
 }  // namespace
 
 std::vector<PodData> FindPodData(const FileView& root) {
@@ -262,6 +257,11 @@ std::optional<EtcdPod> PodOfDirectory(const FileView& root, std::string_view dat
     }
   }
   return std::nullopt;
+}
+
+bool IsDnsLabel(std::string_view text) {
+  return !text.empty() && text.size() < 64 && text.front() != '-' &&
+         text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == std::string_view::npos;
 }
 
 std::optional<SetAddress> ParseSetAddress(std::string_view host) {

@@ -41,6 +41,9 @@ LoggedStart ReadLoggedStart(const FileView& root, const EtcdPod& pod);
 // Returns the pod whose volume has this directory.
 std::optional<EtcdPod> PodOfDirectory(const FileView& root, std::string_view data_directory);
 
+// Whether Kubernetes accepts this as the name of a namespace.
+bool IsDnsLabel(std::string_view text);
+
 // What the host name of a StatefulSet's pod tells: "store-1.store-headless.shop.svc.cluster.local".
 struct SetAddress {
   std::string set;         // "store"

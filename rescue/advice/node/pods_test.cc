@@ -1,5 +1,6 @@
 #include "rescue/advice/node/pods.h"
 
+#include "rescue/advice/node/node_commands.h"
 #include "rescue/advice/node/volume_testing.h"
 
 namespace rescue::node {
@@ -25,7 +26,7 @@ TEST_CASE("TheVolumeAndTheLogOfAPodAreFoundOnItsWorker") {
   REQUIRE(layout.pod);
   CHECK(layout.pod->name == "store-1");
   CHECK(layout.pod->log_directory == "var/log/pods/shop_store-1_u-1/etcd");
-  CHECK(layout.kind->supervisor == Supervisor::kStatefulSet);
+  CHECK(layout.host.supervisor() == Supervisor::kStatefulSet);
   CHECK(PodOfDirectory(*worker.View(), local).value().uid == "u-2");
 }
 
@@ -53,9 +54,10 @@ TEST_CASE("ThePartialRestoreOfASidecarIsNotTheMember") {
 TEST_CASE("APodsHostNameTellsItsStatefulSet") {
   const auto address = ParseSetAddress("kv-etcd-12.kv-etcd-headless.shop.svc.cluster.local");
   REQUIRE(address);
-  const NodeKind& chart = WithStatefulSet(KindOf("bitnami"), address->set, address->name_space);
-  CHECK(chart.procedures.stop == "kubectl -n shop scale statefulset kv-etcd --replicas=0");
-  CHECK(TextOf(chart.procedures.others)
+  Node chart = NodeOfKind(KindOf("bitnami"));
+  TakePeerUrls(chart, {"http://kv-etcd-1.kv-etcd-headless.shop.svc.cluster.local:2380"});
+  CHECK(StopCommand(chart).shell == "kubectl -n shop scale statefulset kv-etcd --replicas=0");
+  CHECK(TextOf(StepsFor(chart, chart.kind->procedures.others))
             .contains("set env statefulset/kv-etcd ETCD_INITIAL_CLUSTER_STATE=existing"));
   CHECK(ParseSetAddress("etcd-0.example.com").value().name_space.empty());
   for (const char* const other : {"etcd-0", "etcd.svc", "10.0.0.5", "$(x)-0.a.b.svc", "-0.a"}) {

@@ -29,8 +29,10 @@ std::string SettingIn(const NodeFiles& files, const std::string& node_path, std:
   return settings ? ValueOf(settings->flags, flag) : "";
 }
 
-ProgramSettings::ProgramSettings(const NodeFiles& files, const NodeKind& kind)
-    : files_(files), home_(kind.home), unit_(ReadUnit(files, kind.unit).value_or(Unit())) {}
+ProgramSettings::ProgramSettings(const NodeFiles& files, const Node& host)
+    : files_(files),
+      home_(host.kind->home),
+      unit_(ReadUnit(files, host.unit.value).value_or(Unit())) {}
 
 std::string ProgramSettings::Find(std::string_view flag, std::string_view letter,
                                   std::string_view variable) const {

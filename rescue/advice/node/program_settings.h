@@ -20,7 +20,7 @@ std::string SettingIn(const NodeFiles& files, const std::string& node_path, std:
 
 class ProgramSettings {
  public:
-  ProgramSettings(const NodeFiles& files, const NodeKind& kind);
+  ProgramSettings(const NodeFiles& files, const Node& host);
 
   // Returns an empty string if the option is not set. Each of its three names may be empty.
   std::string Find(std::string_view flag, std::string_view letter, std::string_view variable) const;

@@ -47,15 +47,15 @@ std::uint64_t SuggestQuota(std::uint64_t database_bytes) {
 std::string HowToSetQuota(const Layout* layout, std::uint64_t bytes) {
   std::string anywhere = fmt::format("start etcd with --{}={}", kQuotaFlag, bytes);
   if (layout == nullptr) return anywhere;
-  const NodeKind& kind = *layout->kind;
+  const NodeKind& kind = *layout->host.kind;
   // These write etcd's configuration themselves at each start.
   if (!kind.home.settings.empty()) {
     return fmt::format("add \"{}={}\" to the etcd-arg list in {}", kQuotaFlag, bytes,
-                       Printable(kind.home.settings, 200));
+                       Printable(layout->host.settings.value, 200));
   }
   if (kind.form == ManifestForm::kK0s) {
     return fmt::format("set spec.storage.etcd.extraArgs.{} to \"{}\" in {}", kQuotaFlag, bytes,
-                       Printable(kind.manifest, 200));
+                       Printable(layout->host.manifest.value, 200));
   }
   if (kind.name == "talos") {
     return fmt::format("set cluster.etcd.extraArgs.{} to \"{}\" with talosctl edit machineconfig",

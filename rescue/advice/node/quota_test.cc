@@ -2,6 +2,8 @@
 
 #include <catch2/catch_test_macros.hpp>
 
+#include "rescue/advice/node/node_testing.h"
+
 namespace rescue::node {
 namespace {
 
@@ -9,7 +11,7 @@ Layout LayoutWithQuota(std::string_view kind, const std::string& file, const std
   std::vector<std::string> command = {"etcd"};
   if (!quota.empty()) command.push_back("--quota-backend-bytes=" + quota);
   Layout layout;
-  layout.kind = &KindOf(kind);
+  layout.host = testing::UsualNode(kind);
   layout.manifest = file.substr(1);
   layout.etcd = ManifestOf(command, {}, file);
   return layout;

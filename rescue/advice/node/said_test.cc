@@ -2,6 +2,8 @@
 // and address are not where they usually are.
 #include <catch2/catch_test_macros.hpp>
 
+#include "rescue/advice/node/etcdctl.h"
+#include "rescue/advice/node/node_commands.h"
 #include "rescue/advice/node/unit.h"
 #include "rescue/advice/node/volume_testing.h"
 
@@ -202,14 +204,14 @@ TEST_CASE("A node's own word leads to its data, its log and its address") {
     const auto view = volume.View();
     const std::string former = "/" + std::string(KindOf(node.kind).data_directory.substr(1));
     for (const Layout& layout : {volume.Find(), LayoutOnMachine(*view, "/srv/etcd")}) {
-      CHECK(layout.kind->name == node.kind);
+      CHECK(layout.host.kind->name == node.kind);
       CHECK(layout.data_directory == "srv/etcd");
       CHECK(layout.log_directory == "fast/wal");
       REQUIRE(layout.etcd);
       CHECK(layout.etcd->initial_advertise_peer_urls ==
             std::vector<std::string>{"https://10.0.0.9:2380"});
       CHECK(layout.instead.empty());
-      CHECK(FactsOf(layout).size() >= 3);
+      CHECK(FieldsOf(layout.host).size() >= 3);
     }
     CHECK(TakeInventory(*view).in_use() == std::vector<std::string>{"/srv/etcd"});
     CHECK(LayoutOnMachine(*view, former).instead == "srv/etcd");
@@ -252,12 +254,12 @@ TEST_CASE("Where a distribution was moved, its etcd and its commands are there")
                "      extraArgs: {wal-dir: /fast/wal}\n");
     volume.Add(path, text);
     const Layout layout = volume.Find();
-    CHECK(layout.kind->name == kind);
+    CHECK(layout.host.kind->name == kind);
     CHECK(layout.data_directory == "srv/x/" + below);
     CHECK(layout.log_directory == "fast/wal");
     CHECK(layout.etcd->initial_advertise_peer_urls ==
           std::vector<std::string>{"https://10.0.0.9:2380"});
-    CHECK(layout.kind->procedures.etcdctl.tls.contains("/srv/x/"));
+    CHECK(EtcdctlOf(layout.host).tls.contains("/srv/x/"));
     CHECK(TakeInventory(*volume.View()).in_use() == std::vector<std::string>{"/srv/x/" + below});
   }
 }
@@ -282,7 +284,7 @@ TEST_CASE("What a distribution's etcd was told counts before what it wrote at it
   rke2.Add("etc/rancher/rke2/config.yaml", "token: x\netcd-arg: [wal-dir=/wal]\n");
   rke2.Add("etc/rancher/rke2/config.yaml.d/90-address.yaml", "node-ip: 10.0.0.9\n");
   const Layout layout = rke2.Find();
-  CHECK(layout.kind->name == "rke2");
+  CHECK(layout.host.kind->name == "rke2");
   CHECK(layout.log_directory == "fast/wal");
   CHECK(layout.etcd->initial_advertise_peer_urls ==
         std::vector<std::string>{"https://10.0.0.9:2380"});
@@ -293,7 +295,7 @@ TEST_CASE("What a distribution's etcd was told counts before what it wrote at it
   k0s.Add("srv/k0s.yaml", "spec: {storage: {etcd: {extraArgs: {data-dir: /srv/etcd}}}}\n");
   k0s.Add("etc/systemd/system/k0scontroller.service",
           "[Service]\nExecStart=/usr/local/bin/k0s controller --config=/srv/k0s.yaml\n");
-  CHECK(k0s.Find().kind->name == "k0s");
+  CHECK(k0s.Find().host.kind->name == "k0s");
   CHECK(k0s.Find().data_directory == "srv/etcd");
 }
 
@@ -305,8 +307,8 @@ TEST_CASE("kubelet's folder may be another one, and the file have any name") {
   volume.Add("etc/kubelet.d/10-database.json", WithDataDir("/inside", "/srv/etcd"));
   const Layout layout = volume.Find();
   CHECK(layout.data_directory == "srv/etcd");
-  CHECK(layout.kind->procedures.stop == "mv /etc/kubelet.d/10-database.json /root/");
-  CHECK(layout.kind->procedures.start == "mv /root/10-database.json /etc/kubelet.d/");
+  CHECK(StopCommand(layout.host).InProse() == "mv /etc/kubelet.d/10-database.json /root/");
+  CHECK(HowToStart(layout.host).command.shell == "mv /root/10-database.json /etc/kubelet.d/");
 }
 
 TEST_CASE("A moved directory is found where a system keeps what is not its own") {

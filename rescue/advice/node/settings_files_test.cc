@@ -18,7 +18,7 @@ Said ReadNodeWith(std::string_view kind, const NodeTexts& texts) {
   const testing::Volume volume;
   for (const auto& [path, text] : texts) volume.Add(path, text);
   const auto view = volume.View();
-  return ReadEtcd(NodeFiles(*view, KindOf(kind), ""), KindOf(kind));
+  return ReadEtcd(NodeFiles(*view, KindOf(kind), ""), NodeOfKind(KindOf(kind)));
 }
 
 TEST_CASE("AFaultHasItsFileAndItsLine") {

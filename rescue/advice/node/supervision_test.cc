@@ -50,7 +50,7 @@ TEST_CASE("NothingIsClaimedAboutADirectoryThatNoFileNames") {
   const testing::Volume node;
   node.AddMember("srv/kv");
   const Layout layout = LayoutOnMachine(*node.View(), "/srv/kv");
-  CHECK(SupervisionOf(*layout.kind, &layout) == Supervision());
+  CHECK(SupervisionOf(*layout.host.kind, &layout) == Supervision());
   CHECK_FALSE(layout.user);
 }
 

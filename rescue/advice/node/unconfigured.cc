@@ -102,7 +102,7 @@ bool MayBeUsedInstead(std::string_view path, const DataDirectory& entry) {
   const Layout& usual = entry.layout;
   // A distribution uses only its own directory.
   return entry.role == Role::kInUse && entry.evidence == Evidence::kUsualPlace && !usual.etcd &&
-         usual.kind->home.usual.empty() && !usual.kind->data_directory.contains('*') &&
+         usual.host.kind->home.usual.empty() && !usual.host.kind->data_directory.contains('*') &&
          JudgeUnconfigured(path, usual.data_directory).evidence == Evidence::kNamedAfter;
 }
 
@@ -150,18 +150,16 @@ std::string ContainerVolumeOf(std::string_view data_directory) {
 void DescribeByPlace(const FileView& root, Layout& layout) {
   if (const std::string name = FindOwningUnit(root, layout.data_directory); !name.empty()) {
     const NodeFiles files = FilesAround(root, layout.data_directory);
-    layout.kind = &BuiltInto(name);
-    layout.supervision = ReadUnit(files, name).value_or(Unit()).supervision;
+    const Unit unit = ReadUnit(files, name).value_or(Unit());
+    layout.host.kind = &KindOf("service");
+    layout.host.unit = {name, unit.path};
+    layout.host.is_built_in = true;
+    layout.supervision = unit.supervision;
     return;
   }
   const std::string volume = ContainerVolumeOf(layout.data_directory);
   if (volume.empty() || layout.etcd || MayBeUsedByContainer(root, volume)) return;
-  layout.kind = &WithStopAndStart(
-      *layout.kind, "",
-      fmt::format("no container has the volume {}, so create one as before; for a Compose file, "
-                  "run `docker compose up -d SERVICE` in its directory",
-                  Printable(LastName(volume), 100)),
-      "");
+  layout.host.unused_volume = {LastName(volume), "/" + volume};
 }
 
 }  // namespace rescue::node

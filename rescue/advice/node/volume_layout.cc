@@ -63,7 +63,7 @@ bool WasEmptied(const Inventory& inventory, const FileView& volume, const DataDi
   const bool is_first = &layout == inventory.awaited();
   if (inventory.elsewhere && !layout.etcd && !is_first) return false;
   if (IsDirectory(volume, layout.data_directory)) return true;
-  return is_first && (layout.etcd || !layout.kind->home.usual.empty()) &&
+  return is_first && (layout.etcd || !layout.host.kind->home.usual.empty()) &&
          IsDirectory(volume, ParentPath(layout.data_directory));
 }
 

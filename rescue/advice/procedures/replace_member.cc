@@ -5,35 +5,31 @@
 
 namespace rescue::procedures {
 
-bool Rejoins(const node::NodeKind& kind) { return kind.procedures.manager.name.empty(); }
+bool Rejoins(const node::Node& host) { return host.kind->procedures.manager.name.empty(); }
 
-Steps ReplaceMemberStep(const node::NodeKind& kind, const raftlog::Member& member,
-                        StepCommand rejoin, const raftlog::Member& healthy) {
-  if (Rejoins(kind)) return {{.command = std::move(rejoin), .action = Action::kRejoin}};
-  Steps procedure = kind.procedures.manager.replace;
-  if (kind.procedures.manager.continues_with_others) Append(procedure, kind.procedures.others);
-  const std::string name = NewNameOf(member);
-  const std::string node = NodeOf(name);
-  const std::string address = HostOf(member);
-  const std::string id = member.id == 0 ? "MEMBER-ID" : raftlog::FormatMemberId(member.id);
-  const std::string other = healthy.peer_urls.empty() ? "HEALTHY-MEMBER" : HostOf(healthy);
-  const StandIn names[] = {
-      {"NAME", name}, {"NODE", node}, {"ADDRESS", address}, {"MEMBER-ID", id}, {"HERE", other}};
+Steps ReplaceMemberStep(const node::Node& host, const raftlog::Member& member, StepCommand rejoin,
+                        const raftlog::Member& healthy) {
+  if (Rejoins(host)) return {{.command = std::move(rejoin), .action = Action::kRejoin}};
+  Steps procedure = host.kind->procedures.manager.replace;
+  if (host.kind->procedures.manager.continues_with_others)
+    Append(procedure, host.kind->procedures.others);
+  node::Words words = WordsFor(member);
+  words["here"] = {healthy.peer_urls.empty() ? "HEALTHY-MEMBER" : HostOf(healthy)};
   Steps steps = {
       Heading(fmt::format("replace this member through {}, which manages etcd's membership",
-                          kind.procedures.manager.name))};
-  Append(steps, WithPlaces(FillIn(std::move(procedure), names),
+                          host.kind->procedures.manager.name))};
+  Append(steps, WithPlaces(node::StepsFor(host, procedure, words),
                            StepPlace::Other("on a healthy member"), StepPlace::Here()));
   return WithAction(Action::kReplaceMember, std::move(steps));
 }
 
-Steps RejoinCommands(const node::NodeKind& kind, const raftlog::Member& survivor,
+Steps RejoinCommands(const node::Node& host, const raftlog::Member& survivor,
                      const std::vector<raftlog::Member>& others) {
   // After a rescue, the other pods of a StatefulSet do not exist until it is scaled up.
-  if (!Rejoins(kind) || kind.supervisor == node::Supervisor::kStatefulSet) return {};
-  const bool has_configuration = !kind.manifest.empty() || !kind.unit.empty() ||
-                                 kind.supervisor == node::Supervisor::kWorker ||
-                                 kind.supervisor == node::Supervisor::kContainer;
+  if (!Rejoins(host) || host.supervisor() == node::Supervisor::kStatefulSet) return {};
+  const bool has_configuration = !host.kind->manifest.empty() || !host.kind->unit.empty() ||
+                                 host.supervisor() == node::Supervisor::kWorker ||
+                                 host.supervisor() == node::Supervisor::kContainer;
   const std::string endpoint = causes::ClientUrlOf(survivor);
   Steps steps;
   for (const raftlog::Member& member :
@@ -46,32 +42,31 @@ Steps RejoinCommands(const node::NodeKind& kind, const raftlog::Member& survivor
     if (is_known) step.members = {NameOf(member)};
     std::vector<CommandOption>& options = step.command.options;
     if (!has_configuration) {
-      step.command.target = kind.data_directory.empty() ? "DIR" : ShellWord(kind.data_directory);
+      const node::NodeField& directory = host.data_directory;
+      step.command.target = directory.is_known() ? ShellWord(directory.value) : "DIR";
       options.push_back({"--peer-url=", is_known ? UrlsOf(member) : "URL"});
     }
     if (!endpoint.empty() || !has_configuration) {
       options.push_back({"--endpoints=", endpoint.empty() ? "URL" : endpoint});
     }
-    if (!kind.procedures.etcdctl.user.empty()) {
-      options.push_back({"--user", std::string(kind.procedures.etcdctl.user)});
-    }
+    if (!host.login.empty()) options.push_back({"--user", host.login});
     steps.push_back(std::move(step));
   }
   return steps;
 }
 
-Steps JoinSteps(const node::NodeKind& kind, const raftlog::Member& survivor,
+Steps JoinSteps(const node::Node& host, const raftlog::Member& survivor,
                 const std::vector<raftlog::Member>& others, bool is_detailed) {
-  Steps steps = RejoinCommands(kind, survivor, others);
-  if (steps.empty()) return BringBack(survivor, others, kind);
-  if (kind.procedures.others.empty()) return steps;
+  Steps steps = RejoinCommands(host, survivor, others);
+  if (steps.empty()) return BringBack(survivor, others, host);
+  if (host.kind->procedures.others.empty()) return steps;
   if (is_detailed) {
     steps.push_back(Heading("for a new or reinstalled machine"));
-    Append(steps, BringBack(survivor, others, kind));
+    Append(steps, BringBack(survivor, others, host));
   } else {
     steps.push_back(
         {.sentence = fmt::format("for a new machine, etcd-rescue next shows the commands for {}",
-                                 kind.name)});
+                                 host.kind->name)});
   }
   return steps;
 }

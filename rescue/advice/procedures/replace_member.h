@@ -2,29 +2,29 @@
 // manages the membership there.
 #pragma once
 
-#include "rescue/advice/node/kinds.h"
+#include "rescue/advice/node/node.h"
 #include "rescue/etcd/raftlog/member.h"
 
 namespace rescue::procedures {
 
 // Returns whether `etcd-rescue rejoin` works on this kind of node.
-bool Rejoins(const node::NodeKind& kind);
+bool Rejoins(const node::Node& host);
 
 // Returns the steps that replace the member on this machine while the others have a leader:
 // `rejoin` (Action::kRejoin) if that works, otherwise the distribution's procedure
 // (Action::kReplaceMember).
 // `healthy` is a member that has a leader, if one is known.
-Steps ReplaceMemberStep(const node::NodeKind& kind, const raftlog::Member& member,
-                        StepCommand rejoin, const raftlog::Member& healthy = {});
+Steps ReplaceMemberStep(const node::Node& host, const raftlog::Member& member, StepCommand rejoin,
+                        const raftlog::Member& healthy = {});
 
 // Returns a step for each of `others`, with the `rejoin` command that joins it to the survivor.
 // It is empty where the kind's own steps (KindProcedures::others) are the way after a rescue.
-Steps RejoinCommands(const node::NodeKind& kind, const raftlog::Member& survivor,
+Steps RejoinCommands(const node::Node& host, const raftlog::Member& survivor,
                      const std::vector<raftlog::Member>& others);
 
 // Returns the steps that join `others` to the survivor after a rescue. Where `rejoin` works, the
 // distribution's steps for a new machine follow it if `is_detailed`, and are only mentioned otherwise.
-Steps JoinSteps(const node::NodeKind& kind, const raftlog::Member& survivor,
+Steps JoinSteps(const node::Node& host, const raftlog::Member& survivor,
                 const std::vector<raftlog::Member>& others, bool is_detailed);
 
 }  // namespace rescue::procedures

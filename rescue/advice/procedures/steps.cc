@@ -1,8 +1,5 @@
 #include "rescue/advice/procedures/steps.h"
 
-#include <cctype>
-
-#include "rescue/advice/node/certificates.h"
 #include "rescue/advice/node/etcdctl.h"
 #include "rescue/common/base/step_list.h"
 #include "rescue/etcd/inspect/identity.h"
@@ -12,61 +9,55 @@ namespace {
 
 using raftlog::Member;
 
-bool HasPlaceholder(const Steps& steps, std::string_view word) {
-  const StandIn any[] = {{word, "-"}};
-  return FillIn(steps, any) != steps;
-}
-
-// Replaces the word N with the ordinal of the member's pod: that of etcd-1 is 1.
-std::string WithOrdinal(std::string text, std::string_view member) {
-  const std::string_view number = member.substr(member.rfind('-') + 1);
-  if (number.empty() || number.find_first_not_of("0123456789") != std::string_view::npos) {
-    return text;
-  }
-  const auto is_letter = [&](std::size_t at) {
-    return at < text.size() && std::isalnum(static_cast<unsigned char>(text[at])) != 0;
-  };
-  for (std::size_t at = 0; (at = text.find('N', at)) != std::string::npos; ++at) {
-    if (!is_letter(at - 1) && !is_letter(at + 1)) text.replace(at, 1, number);
-  }
-  return text;
-}
-
-// Returns `sentence`, followed by this kind's way to start etcd.
-Step StartCommand(std::string sentence, const node::NodeKind& kind, std::string_view member_name) {
-  if (!kind.procedures.start_note.empty()) {
-    sentence += fmt::format(": {}", kind.procedures.start_note);
-  }
-  Step step = {
-      .sentence = std::move(sentence),
-      .command = std::string(kind.procedures.start),
-      .action = kind.supervisor == node::Supervisor::kTalos ? Action::kWait : Action::kStart,
-      .is_one_line = kind.procedures.start_note.empty() && !kind.procedures.start.empty()};
-  if (kind.supervisor == node::Supervisor::kStatefulSet) {
-    step.sentence = WithOrdinal(step.sentence, member_name);
-    step.command.shell = WithOrdinal(step.command.shell, member_name);
-  }
-  return step;
+// Returns `sentence`, followed by this node's way to start etcd.
+Steps StartCommand(std::string sentence, const node::Node& host, std::string_view member_name) {
+  auto [note, command] = node::HowToStart(host, member_name);
+  if (!note.empty()) sentence += ": " + note;
+  const bool is_one_line = note.empty() && !command.empty();
+  return WithCommand(
+      {.sentence = std::move(sentence),
+       .action = host.supervisor() == node::Supervisor::kTalos ? Action::kWait : Action::kStart,
+       .is_one_line = is_one_line},
+      std::move(command));
 }
 
 // A member that was added and never started has no name, so these steps use its address instead.
-// Where a command needs the name, the placeholder stays, and is explained.
-Steps ForUnnamedMember(Steps steps) {
-  for (Step& step : steps) {
+// Where a command needs the name, the placeholder stays.
+Steps ForUnnamedMember(Steps templates, node::Words& words) {
+  for (Step& step : templates) {
     if (step.action != Action::kRemoveMember) continue;
-    step = {.sentence = "delete the Node with the address ADDRESS, if there is one",
+    step = {.sentence = "delete the Node with the address {address}, if there is one",
             .place = StepPlace::Other("in Kubernetes")};
   }
   const auto needs_name = [](const Step& step) {
-    return HasPlaceholder({{.command = step.command}}, "NAME");
+    return node::UsesWord(node::Template(step.command.shell), "name");
   };
-  if (const auto first = std::ranges::find_if(steps, needs_name); first != steps.end()) {
-    steps.insert(first, {.sentence = "replace NAME with the name of the member at ADDRESS"});
-    return steps;
+  if (const auto first = std::ranges::find_if(templates, needs_name); first != templates.end()) {
+    templates.insert(first, {.sentence = "replace NAME with the name of the member at {address}"});
+    words["name"] = {"NAME"};
+  } else {
+    words["name"] = words["node"] = words["address"];
   }
-  const StandIn by_address[] = {{"NAME", "ADDRESS"}, {"NODE", "ADDRESS"}};
-  for (Step& step : steps) step.sentence = FillIn(step.sentence.text(), by_address);
-  return steps;
+  return templates;
+}
+
+// Returns what a member is called in these steps, or an empty string if they name none.
+std::string CalledIn(const Steps& templates, const Member& member) {
+  const auto uses = [&](std::string_view word) { return node::UsesWord(templates, word); };
+  if (!uses("name") && !uses("node") && !uses("pod")) {
+    return uses("address") ? ShellWord(HostOf(member)) : "";
+  }
+  if (uses("pod") && !PodOf(member).empty()) return ShellWord(PodOf(member));
+  if (member.name.empty()) return "the node at " + ShellWord(HostOf(member));
+  return ShellWord(uses("name") ? NewNameOf(member) : NodeOf(NewNameOf(member)));
+}
+
+// The list is unknown unless every pod is known.
+node::Word LostPods(const std::vector<Member>& others) {
+  std::vector<std::string> pods;
+  std::ranges::transform(others, std::back_inserter(pods), PodOf);
+  if (pods.empty() || compat::Contains(pods, "")) return {};
+  return {.text = pods.front(), .more = {pods.begin() + 1, pods.end()}};
 }
 
 std::string_view UnlessStarted(Fact starts_at_boot) {
@@ -104,136 +95,141 @@ std::string UrlsOf(const Member& member) {
   return Printable(fmt::format("{}", fmt::join(member.peer_urls, ",")), 400);
 }
 
-std::string EtcdctlOn(const node::NodeKind& kind, const Member& member) {
-  // talosctl names the node, and not an address that etcd listens on.
-  const std::vector<std::string>& urls =
-      kind.procedures.compacts ? member.client_urls : member.peer_urls;
-  return node::EtcdctlFor(kind, urls.empty() ? "" : urls.front());
+std::string PodOf(const Member& member) {
+  const std::string host = HostOf(member);
+  return node::ParseSetAddress(host) ? host.substr(0, host.find('.')) : NewNameOf(member);
 }
 
-Steps BringBack(const Member& survivor, std::vector<Member> others, const node::NodeKind& kind) {
-  // Returns what a member is called in these steps.
-  const auto called = [&](const Member& member) -> std::string {
-    const bool takes_name = HasPlaceholder(kind.procedures.others, "NAME");
-    if (!takes_name && !HasPlaceholder(kind.procedures.others, "NODE")) {
-      return HasPlaceholder(kind.procedures.others, "ADDRESS") ? ShellWord(HostOf(member)) : "";
-    }
-    if (member.name.empty()) return "the node at " + ShellWord(HostOf(member));
-    return ShellWord(takes_name ? NewNameOf(member) : NodeOf(NewNameOf(member)));
-  };
+node::Words WordsFor(const Member& member) {
+  return {{"name", {NewNameOf(member)}},
+          {"node", {NodeOf(NewNameOf(member))}},
+          {"pod", {PodOf(member)}},
+          {"url", {UrlsOf(member)}},
+          {"address", {HostOf(member)}},
+          {"member_id", {member.id == 0 ? "" : raftlog::FormatMemberId(member.id)}}};
+}
+
+std::string EtcdctlOn(const node::Node& host, const Member& member) {
+  // talosctl names the node, and not an address that etcd listens on.
+  const std::vector<std::string>& urls =
+      host.kind->procedures.compacts ? member.client_urls : member.peer_urls;
+  return node::Format(node::ResolveEtcdctl(host, urls.empty() ? "" : urls.front()));
+}
+
+Steps BringBack(const Member& survivor, std::vector<Member> others, const node::Node& host) {
+  return BringBack(survivor, std::move(others), host, host.kind->procedures.others);
+}
+
+Steps BringBack(const Member& survivor, std::vector<Member> others, const node::Node& host,
+                const Steps& templates) {
+  std::erase_if(others, [](const Member& member) { return member.peer_urls.empty(); });
   // A StatefulSet starts its pods in the order of their ordinals.
-  if (kind.supervisor == node::Supervisor::kStatefulSet) {
+  if (host.supervisor() == node::Supervisor::kStatefulSet) {
     std::ranges::sort(others, {}, [](const Member& member) {
       return std::tuple(member.name.empty(), member.name.size(), member.name);
     });
   }
-  const std::string host = HostOf(survivor);
-  const std::string own_name = Printable(survivor.name, 100);
-  std::vector<StandIn> words = {{"HERE", host}, {"SURVIVOR", own_name}};
-  std::string name;
-  std::string node_name;
-  std::string urls;
-  std::string address;
-  Steps rest;
-  std::vector<std::string> members;
-  for (const auto& member : others) {
-    if (member.peer_urls.empty()) continue;
-    members.push_back(NameOf(member));
-    if (called(member).empty()) continue;
-    if (urls.empty()) {
-      name = NewNameOf(member);
-      node_name = NodeOf(name);
-      urls = UrlsOf(member);
-      address = HostOf(member);
-      words.insert(words.end(),
-                   {{"NAME", name}, {"NODE", node_name}, {"URL", urls}, {"ADDRESS", address}});
-    } else {
-      std::string same = "then do the same with " + called(member);
-      if (HasPlaceholder(kind.procedures.others, "URL")) {
-        same += " and " + ShellWord(UrlsOf(member));
-      }
-      rest.push_back({.sentence = std::move(same)});
-    }
-  }
-  const bool is_unnamed = !urls.empty() && name.empty();
+  node::Words words = WordsFor(others.empty() ? Member() : others.front());
+  words["here"] = {HostOf(survivor)};
+  words["survivor"] = {PodOf(survivor)};
+  words["lost_pods"] = LostPods(others);
+  if (!others.empty()) words["replicas"] = {std::to_string(others.size() + 1)};
+  words["etcdctl"] = {EtcdctlOn(host, survivor), /*is_shell=*/true};
+  const bool is_unnamed = !others.empty() && others.front().name.empty();
   Steps steps =
-      FillIn(is_unnamed ? ForUnnamedMember(kind.procedures.others) : kind.procedures.others, words);
-  Append(steps, std::move(rest));
+      node::StepsFor(host, is_unnamed ? ForUnnamedMember(templates, words) : templates, words);
+
+  std::vector<std::string> members;
+  for (const Member& member : others) {
+    members.push_back(NameOf(member));
+    const std::string called = CalledIn(templates, member);
+    if (members.size() == 1 || called.empty()) continue;
+    const bool has_url = node::UsesWord(templates, "url");
+    steps.push_back({.sentence = fmt::format("then do the same with {}{}", called,
+                                             has_url ? " and " + ShellWord(UrlsOf(member)) : "")});
+  }
   return WithAction(Action::kReplaceMember, std::move(steps), members);
 }
 
-std::string HoldBack(const node::NodeKind& kind, const std::vector<Member>& removed) {
+node::NodeCommand HoldBack(const node::Node& host, const std::vector<Member>& removed) {
   std::string name;
   if (!removed.empty()) {
     name = removed.front().name.empty() ? HostOf(removed.front()) : NewNameOf(removed.front());
   }
-  const StandIn word[] = {{"NAME", name}};
-  return FillIn(kind.procedures.hold_back, word);
+  return node::CommandFor(host, host.kind->procedures.hold_back, {{"name", {name}}});
 }
 
-Steps StartStep(const node::NodeKind& kind, bool starts_itself, std::string_view member_name) {
+Steps ResumeStep(const node::Node& host) {
+  node::NodeCommand resume = node::CommandFor(host, host.kind->procedures.resume);
+  if (resume.empty()) return {};
+  return WithCommand({.sentence = "when etcd serves again, revert the command that you ran first"},
+                     std::move(resume));
+}
+
+Steps StartStep(const node::Node& host, bool starts_itself, std::string_view member_name) {
   if (starts_itself) {
     return {
         {.sentence = "wait for etcd to be restarted automatically (kubelet takes up to 5 minutes)",
          .action = Action::kWait}};
   }
-  if (kind.procedures.start.empty() && kind.procedures.start_note.empty()) {
+  if (const auto [note, command] = node::HowToStart(host); note.empty() && command.empty()) {
     return {{.sentence = "start etcd with its usual flags; do not use --force-new-cluster",
              .action = Action::kStart}};
   }
-  return {StartCommand("start etcd", kind, member_name)};
+  return StartCommand("start etcd", host, member_name);
 }
 
-Steps StartNodeStep(const node::NodeKind& kind, Fact starts_at_boot, std::string_view member_name,
+Steps StartNodeStep(const node::Node& host, Fact starts_at_boot, std::string_view member_name,
                     std::string_view disk) {
   const std::string start = fmt::format("start the node with {}", disk);
-  if (!kind.procedures.unlock.empty()) {
-    return WithAction(Action::kStart, Prefixed(start + ": ", kind.procedures.unlock));
+  if (const Steps& unlock = host.kind->procedures.unlock; !unlock.empty()) {
+    return WithAction(Action::kStart, Prefixed(start + ": ", unlock));
   }
   if (starts_at_boot.is_yes()) {
     return {{.sentence = start + " or copy: etcd starts automatically", .action = Action::kStart}};
   }
-  return {
-      StartCommand(fmt::format("{}, then start etcd on it{}", start, UnlessStarted(starts_at_boot)),
-                   kind, member_name)};
+  return StartCommand(
+      fmt::format("{}, then start etcd on it{}", start, UnlessStarted(starts_at_boot)), host,
+      member_name);
 }
 
-Steps AfterNodesStart(const node::NodeKind& kind, Fact starts_at_boot,
-                      std::string_view member_name) {
-  if (kind.procedures.unlock.empty() && !starts_at_boot.is_yes()) {
-    return {StartCommand(fmt::format("start etcd on each node{}", UnlessStarted(starts_at_boot)),
-                         kind, member_name)};
+Steps AfterNodesStart(const node::Node& host, Fact starts_at_boot, std::string_view member_name) {
+  const Steps& unlock = host.kind->procedures.unlock;
+  if (unlock.empty() && !starts_at_boot.is_yes()) {
+    return StartCommand(fmt::format("start etcd on each node{}", UnlessStarted(starts_at_boot)),
+                        host, member_name);
   }
-  Steps steps = WithAction(Action::kStart, kind.procedures.unlock);
+  Steps steps = WithAction(Action::kStart, unlock);
   std::erase_if(steps, [](const Step& step) { return step.command.empty(); });
   return steps;
 }
 
-Steps StopStep(const node::NodeKind& kind) {
+Steps StopStep(const node::Node& host) {
   Step step = {.sentence = "stop etcd", .action = Action::kStop};
-  if (kind.supervisor == node::Supervisor::kTalos) {
-    step.sentence += fmt::format(": {}", kind.procedures.stop);
-  } else if (!kind.procedures.stop.empty()) {
-    if (kind.supervisor == node::Supervisor::kStatefulSet) step.sentence += " on every member";
-    step.command.shell = kind.procedures.stop;
-    step.is_one_line = true;
-  } else if (kind.supervisor == node::Supervisor::kWorker) {
+  node::NodeCommand stop = node::StopCommand(host);
+  if (host.supervisor() == node::Supervisor::kTalos) {
+    step.sentence += ": " + stop.shell;
+    return {std::move(step)};
+  }
+  if (host.supervisor() == node::Supervisor::kStatefulSet) step.sentence += " on every member";
+  if (host.supervisor() == node::Supervisor::kWorker && stop.empty()) {
     step.sentence += ": stop the service that runs kubelet, then the containers of etcd's pod";
   }
-  return {std::move(step)};
+  step.is_one_line = !stop.empty();
+  return WithCommand(std::move(step), std::move(stop));
 }
 
-Steps RestartStep(const node::NodeKind& kind) {
-  if (node::IsStaticPod(kind) && !kind.procedures.install.empty()) {
-    // Without crictl, kubelet has to be shown that the pod is gone.
-    return {
-        {.sentence = "restart etcd on this node",
-         .command = fmt::format("{}; sleep 30; {}", kind.procedures.stop, kind.procedures.start),
-         .action = Action::kRestart}};
-  }
-  return {{.sentence = "restart etcd on this node",
-           .command = node::RestartCommand(kind),
-           .action = Action::kRestart}};
+Steps RestartStep(const node::Node& host) {
+  return WithCommand({.sentence = "restart etcd on this node", .action = Action::kRestart},
+                     node::RestartCommand(host));
+}
+
+Steps WithCommand(Step step, node::NodeCommand command) {
+  Steps steps = std::move(command.lookups);
+  for (Step& lookup : steps) lookup.place = step.place;
+  step.command = std::move(command.shell);
+  steps.push_back(std::move(step));
+  return steps;
 }
 
 Member AsItListens(Member member, const node::Manifest* etcd) {

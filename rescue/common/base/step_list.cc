@@ -46,17 +46,6 @@ Steps WithPlaces(Steps steps, const StepPlace& here, const StepPlace& there) {
   return steps;
 }
 
-Steps FillIn(Steps steps, std::span<const StandIn> words) {
-  for (Step& step : steps) {
-    step.sentence = FillIn(step.sentence.text(), words);
-    step.command.shell = FillIn(step.command.shell, words);
-    if (step.place.kind == StepPlace::Kind::kOther) {
-      step.place.name = FillIn(step.place.name, words);
-    }
-  }
-  return steps;
-}
-
 Step ConfirmStep(Expectation expectation, std::string target, std::vector<CommandOption> options) {
   options.push_back({"--expect", std::string(WordFor(expectation, kExpectationWords))});
   return {.command = RescueCommand("diagnose", std::move(target), std::move(options)),

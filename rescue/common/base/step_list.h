@@ -17,8 +17,6 @@ Steps Prefixed(std::string_view words, Steps steps);
 Steps WithAction(Action action, Steps steps, const std::vector<std::string>& members = {});
 // Replaces the places "here" and "there".
 Steps WithPlaces(Steps steps, const StepPlace& here, const StepPlace& there);
-// Replaces the placeholders in sentences, commands and places.
-Steps FillIn(Steps steps, std::span<const StandIn> words);
 
 // What `diagnose --expect` can confirm.
 enum class Expectation { kStopped, kNoData };

@@ -20,10 +20,9 @@ TEST_CASE("TheSameStepsAreRenderedAsLinesAsAHintAndAsAScript") {
   CHECK(AsScript(Example()) == "# log in\n# compact:\netcdctl compact 5\n# there: rm NAME");
 }
 
-TEST_CASE("PlacesAndPlaceholdersAreReplacedInSteps") {
-  const StandIn words[] = {{"NAME", "a b"}};
-  const Steps steps = WithPlaces(FillIn(Example(), words), StepPlace::On("m1"), StepPlace::Here());
-  CHECK(TextOf(steps).ends_with("\non m1: etcdctl compact 5\nhere:  rm 'a b'"));
+TEST_CASE("PlacesAreReplacedInSteps") {
+  const Steps steps = WithPlaces(Example(), StepPlace::On("m1"), StepPlace::Here());
+  CHECK(TextOf(steps).ends_with("\non m1: etcdctl compact 5\nhere:  rm NAME"));
 }
 
 TEST_CASE("WordsBeforeABareCommandBecomeItsHeading") {

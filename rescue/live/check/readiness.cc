@@ -129,7 +129,7 @@ class LookAhead {
     Worry(Topic::kCerts,
           fmt::format("the earliest certificate expiry is on {}, in {}", end,
                       Plural(left / kDay, "# day", "# days")),
-          TextOf(node::RenewStep(*target_.places.kind, faults)));
+          TextOf(node::RenewStep(target_.places.host, faults)));
   }
 
   void LookAtQuota() {

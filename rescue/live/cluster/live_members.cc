@@ -189,7 +189,7 @@ MemberSurvey SurveyMembers(const datadir::Target& target, const etcd::Findings* 
   // K3s writes its configuration into the data directory, so that always belongs to this data.
   const bool is_configured_here =
       listed.is_others_data ||
-      (target.places.kind->checks_own_address && !configured.self.peer_urls.empty());
+      (target.places.host.kind->checks_own_address && !configured.self.peer_urls.empty());
   const std::string stored_skipped =
       stored.others.empty()
           ? ""

@@ -13,9 +13,9 @@ constexpr std::chrono::seconds kToReachEtcd{90};
 }  // namespace
 
 ApiServer FindApiServer(const datadir::Target& target) {
-  const node::NodeKind& kind = *target.places.kind;
-  if (target.is_copy() || !node::IsStaticPod(kind)) return ApiServer::kNone;
-  const auto manifests = MachineFiles()->List(ParentPath(kind.manifest).substr(1));
+  const node::Node& host = target.places.host;
+  if (target.is_copy() || !node::IsStaticPod(*host.kind)) return ApiServer::kNone;
+  const auto manifests = MachineFiles()->List(ParentPath(host.manifest.value).substr(1));
   const auto is_api_server = [](const DirectoryEntry& entry) {
     return entry.name.starts_with(kApiServerProgram);
   };

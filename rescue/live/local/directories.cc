@@ -12,7 +12,7 @@
 #include "rescue/live/local/remote_mounts.h"
 #include "rescue/live/local/running_etcds.h"
 #include "rescue/live/local/unlinked_files.h"
-#include "rescue/repair/datadir/kind_for_data.h"
+#include "rescue/repair/datadir/node_for_data.h"
 
 namespace rescue::live {
 namespace {
@@ -100,7 +100,7 @@ datadir::Target DescribeMissingDirectory(const std::string& data_directory) {
   node::Layout& layout = target.node.emplace().layout;
   layout = node::LayoutOnMachine(*MachineFiles(),
                                  std::filesystem::absolute(data_directory, error).string());
-  target.places.kind = &datadir::KindOnMachine(layout, *layout.kind);
+  target.places.host = datadir::NodeOnMachine(layout, layout.host);
   target.other_directories = node::TakeInventory(*MachineFiles(), {node::RunningEtcds()}).in_use();
   std::erase(target.other_directories, "/" + layout.data_directory);
   return target;

@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <thread>
 
+#include "rescue/advice/node/node_commands.h"
 #include "rescue/etcd/inspect/diagnosis.h"
 #include "rescue/etcd/raftlog/log.h"
 #include "rescue/live/local/api_server.h"
@@ -33,7 +34,7 @@ constexpr std::chrono::milliseconds kBetweenTries{10};
 
 // The operator has already told kubelet to stop etcd, and kubelet will not start another one.
 bool HasMovedManifest(const datadir::Target& target) {
-  return target.node && !target.node->layout.moved_manifest.empty();
+  return target.node && target.node->layout.host.moved_manifest.is_known();
 }
 
 // Every plan can be made while etcd runs. But a supervisor restarts a killed etcd at once, and that
@@ -61,7 +62,7 @@ bool ReadsWithoutLock(const Request& request, LocalEtcd::State state) {
 
 std::unexpected<Error> MustBeStopped(const datadir::Target& target, const LocalEtcd& local,
                                      std::string_view reason) {
-  const std::string_view stop = target.places.kind->procedures.stop;
+  const std::string stop = node::StopCommand(target.places.host).InProse();
   return Fail(
       ErrorKind::kRefused, "etcd-runs",
       fmt::format("cannot change the data while {} is running: {}", local.process().name(), reason),
@@ -365,17 +366,19 @@ Status Directory::Close(Status done, const etcd::Plan* plan, report::Closed& res
 
 report::Site Directory::Describe(const etcd::Plan* plan) const {
   report::Site site = Place::Describe(plan);
-  const node::NodeKind& kind = *site.kind;
+  const node::Node& host = site.host;
   site.supervision.restarts = restarts_;
-  const bool is_moved = target_.node && target_.node->layout.is_manifest_moved;
-  const bool is_pod = kind.supervisor == node::Supervisor::kKubelet ||
-                      kind.supervisor == node::Supervisor::kStatefulSet ||
-                      kind.supervisor == node::Supervisor::kWorker;
+  const bool is_moved =
+      host.moved_manifest.is_known() || (host.lacks_manifest() && host.process != 0);
+  const bool is_pod = host.supervisor() == node::Supervisor::kKubelet ||
+                      host.supervisor() == node::Supervisor::kStatefulSet ||
+                      host.supervisor() == node::Supervisor::kWorker;
   site.starts_itself = site.supervision.restarts.is_yes() &&
                        ((facts_.ended_at != 0 && is_pod) || datadir::StartsPod(target_));
   // The printed command that stops a static pod moves its manifest there.
-  const std::string moved = "/root/" + std::string(LastName(kind.manifest));
-  site.new_machine = !is_moved && !site.starts_itself && !kind.procedures.first_start.empty() &&
+  const std::string moved = "/root/" + LastName(host.manifest.value);
+  site.new_machine = !is_moved && !site.starts_itself &&
+                     !host.kind->procedures.first_start.empty() &&
                      ::access(moved.c_str(), F_OK) != 0;
   if (context_.request.command == Command::kApply) {
     // Until etcd is back, even an API server that has been running for long may exit.

@@ -9,6 +9,7 @@
 #include <ranges>
 
 #include "rescue/advice/node/flags.h"
+#include "rescue/advice/node/node_commands.h"
 #include "rescue/common/base/text_encoding.h"
 #include "rescue/live/local/container_state.h"
 #include "rescue/live/local/log_record.h"
@@ -109,10 +110,10 @@ std::vector<std::string> PodLogs(const datadir::Target& target, const node::Node
     return paths;
   }
   // The log of the node's static pod says nothing about an etcd that something else starts.
-  const node::NodeKind& kind = *target.places.kind;
-  if (kind.supervisor == node::Supervisor::kStatefulSet ||
-      (kind.supervisor != node::Supervisor::kKubelet && layout.etcd &&
-       layout.etcd->mounts.empty() && !kind.checks_own_address)) {
+  const node::Node& host = target.places.host;
+  if (host.supervisor() == node::Supervisor::kStatefulSet ||
+      (host.supervisor() != node::Supervisor::kKubelet && layout.etcd &&
+       layout.etcd->mounts.empty() && !host.kind->checks_own_address)) {
     return paths;
   }
   const bool is_for_events = layout.data_directory.contains("events");
@@ -149,9 +150,10 @@ LogText ReadJournal(std::string_view unit) {
 }
 
 // For the log drivers that write no plain file. Only the container's own lines have a timestamp.
-LogText ReadContainerLog(const node::Container& container) {
-  std::vector<std::string> command = WordsOf(container.runtime);
-  command.insert(command.end(), {"logs", "--timestamps", "--tail=2000", "--", container.name});
+LogText ReadContainerLog(const node::Node& host) {
+  std::vector<std::string> command = WordsOf(host.runtime.value);
+  command.insert(command.end(),
+                 {"logs", "--timestamps", "--tail=2000", "--", host.container.value});
   const std::string output = host::OutputOf(command, kMaxLogBytes, host::Streams::kOutputAndErrors);
   LogText log;
   std::string text;
@@ -165,42 +167,41 @@ LogText ReadContainerLog(const node::Container& container) {
   }
   if (text.empty()) return log;
   log.texts.push_back(std::move(text));
-  log.command = fmt::format("{} logs --tail 50 {}", container.runtime, ShellWord(container.name));
+  log.command =
+      fmt::format("{} logs --tail 50 {}", host.runtime.value, ShellWord(host.container.value));
   return log;
 }
 
 std::string SupervisorCommand(const datadir::Target& target) {
-  const node::NodeKind& kind = *target.places.kind;
-  const node::Container& container = target.node->layout.container;
-  if (kind.supervisor == node::Supervisor::kSystemd) {
-    return "journalctl -n 50 -u " + ShellWord(kind.unit);
+  const node::Node& host = target.places.host;
+  if (host.supervisor() == node::Supervisor::kSystemd) {
+    return "journalctl -n 50 -u " + ShellWord(host.unit.value);
   }
-  if (!container.name.empty()) {
-    return fmt::format("{} events --since 1h --until 0s --filter container={}", container.runtime,
-                       ShellWord(container.name));
+  if (host.container.is_known()) {
+    return fmt::format("{} events --since 1h --until 0s --filter container={}", host.runtime.value,
+                       ShellWord(host.container.value));
   }
-  const bool is_pod = kind.supervisor == node::Supervisor::kKubelet || target.node->layout.pod;
-  return is_pod ? std::string(kind.procedures.kubelet_log) : "";
+  const bool is_pod = host.supervisor() == node::Supervisor::kKubelet || target.node->layout.pod;
+  return is_pod ? node::KubeletLogCommand(host) : "";
 }
 
 LogText FindLog(const datadir::Target& target, const observe::NodeView& node, pid_t process) {
   const node::NodeFiles& files = *node.files();
   LogText log = ReadNewest(node.view(), ConfiguredLogs(target, node, process), /*only_one=*/true);
   if (log.texts.empty()) log = ReadNewest(node.view(), PodLogs(target, files), /*only_one=*/false);
-  const node::NodeKind& kind = *target.places.kind;
-  const std::string_view unit = node.unit() ? kind.unit : kind.log.journal;
+  const node::Node& host = target.places.host;
+  const std::string_view unit = node.unit() ? host.unit.value : host.kind->log.journal;
   if (log.texts.empty() && !unit.empty() && !unit.starts_with('/') && !target.is_copy()) {
     log = ReadJournal(unit);
   }
-  const node::Container& container = target.node->layout.container;
-  if (log.texts.empty() && !container.name.empty() && !target.is_copy()) {
-    log = ReadContainerLog(container);
+  if (log.texts.empty() && host.container.is_known() && !target.is_copy()) {
+    log = ReadContainerLog(host);
   }
   if (!log.texts.empty() || target.node->layout.pod) return log;
   std::vector<std::string> usual;
-  for (const std::string_view path : kind.log.file.empty()
-                                         ? std::span<const std::string_view>(kUsualLogs)
-                                         : std::span<const std::string_view>(&kind.log.file, 1)) {
+  for (const std::string_view path :
+       host.kind->log.file.empty() ? std::span<const std::string_view>(kUsualLogs)
+                                   : std::span<const std::string_view>(&host.kind->log.file, 1)) {
     if (const auto found = files.Find(path)) usual.push_back(*found);
   }
   return ReadNewest(node.view(), usual, /*only_one=*/true);
@@ -217,7 +218,7 @@ TimeNs ConfiguredAt(const datadir::Target& target, const observe::NodeView& node
   // Docker rewrites its file whenever the container's state changes. Other flags need a new container.
   const bool has_flags = !manifest.empty() && LastName(manifest) != "config.v2.json";
   TimeNs newest = has_flags ? ModifiedAt(node.view(), manifest) : 0;
-  const std::string_view settings = target.places.kind->home.settings;
+  const std::string_view settings = target.places.host.settings.value;
   if (const auto path = settings.empty() ? std::nullopt : node.files()->Find(settings)) {
     newest = std::max(newest, ModifiedAt(node.view(), *path));
   }
@@ -268,7 +269,7 @@ EtcdLog ReadEtcdLog(const datadir::Target& target, const observe::NodeView& node
   const ContainerState container = ReadContainerState(node.view(), target.node->layout);
   if (found.texts.empty() && container.failure.empty()) return {};
   const causes::Process& etcd = process.observed;
-  const node::LogFormat format = target.places.kind->log.format;
+  const node::LogFormat format = target.places.host.log_format();
   EtcdLog log;
   if (etcd.is_running || ConfiguredAt(target, node) <= found.written) {
     log = ParseEtcdLog(found.texts.empty() ? std::vector<std::string>(1) : found.texts,

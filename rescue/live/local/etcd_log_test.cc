@@ -5,6 +5,7 @@
 #include <catch2/catch_test_macros.hpp>
 #include <filesystem>
 
+#include "rescue/advice/node/node_testing.h"
 #include "rescue/live/local/logged_urls.h"
 #include "tests/support/fixtures.h"
 
@@ -198,7 +199,7 @@ TEST_CASE("APodsLogIsReadFromADiskUnlessTheManifestIsNewer") {
   datadir::Target target;
   target.volume = volume.get();
   target.node.emplace().layout.manifest = manifest;
-  target.places.kind = &node::KindOf("kubeadm");
+  target.places.host = node::testing::UsualNode("kubeadm");
   const auto read = [&] { return ReadEtcdLog(target, observe::NodeView(target), {}).log; };
   CHECK(read().last_fatal == "discovery failed: bind: no");
   CHECK(read().command.ends_with("/etcd/4.log"));

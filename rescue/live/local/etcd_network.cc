@@ -100,7 +100,7 @@ std::optional<host::Network> FindEtcdNetwork(const datadir::Target& target, Outl
     return host::NetworkOf(process);
   }
   const bool is_container =
-      process != 0 || target.places.kind->supervisor == node::Supervisor::kContainer;
+      process != 0 || target.places.host.supervisor() == node::Supervisor::kContainer;
   if (!is_container || target.manifest() == nullptr) return std::nullopt;
   return host::NetworkOf(FindOtherMembersProcess(target));
 }

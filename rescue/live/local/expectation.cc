@@ -2,6 +2,7 @@
 
 #include <thread>
 
+#include "rescue/advice/node/node_commands.h"
 #include "rescue/common/base/linked_files.h"
 #include "rescue/common/base/text_encoding.h"
 #include "rescue/live/local/container_state.h"
@@ -29,19 +30,18 @@ std::string FindPendingStart(const datadir::Target& target) {
   if (ReadContainerState(*MachineFiles(), layout).is_restarting) {
     return "Docker keeps restarting it";
   }
-  const node::NodeKind& kind = *target.places.kind;
-  if (kind.supervisor != node::Supervisor::kSystemd) return {};
-  const std::string state(
-      Trimmed(host::OutputOf({"systemctl", "is-active", std::string(kind.unit)})));
+  const node::Node& host = target.places.host;
+  if (host.supervisor() != node::Supervisor::kSystemd) return {};
+  const std::string state(Trimmed(host::OutputOf({"systemctl", "is-active", host.unit.value})));
   const bool is_up = state == "active" || state == "activating";
-  return is_up ? fmt::format("the unit {} is {}", kind.unit, state) : "";
+  return is_up ? fmt::format("the unit {} is {}", host.unit.value, state) : "";
 }
 
 Status CheckStopped(const datadir::Target& target) {
   const causes::Process process = FindProcess(target).observed;
   const std::string reason = process.is_running ? "it is running" : FindPendingStart(target);
   if (reason.empty()) return {};
-  const std::string_view stop = target.places.kind->procedures.stop;
+  const std::string stop = node::StopCommand(target.places.host).InProse();
   return NotAsExpected(
       fmt::format("etcd is not stopped on {}: {}", Printable(target.name, 400), reason),
       stop.empty() ? "stop etcd" : fmt::format("stop etcd (usually: {})", stop));
@@ -53,7 +53,7 @@ Status CheckDirectory(Expectation expectation, const std::string& directory, boo
     datadir::Target missing = DescribeMissingDirectory(directory);
     // A mistyped path must not count as a confirmation.
     const node::Layout& layout = missing.node->layout;
-    if (is_named && !layout.etcd && layout.kind->data_directory.empty()) {
+    if (is_named && !layout.etcd && layout.host.kind->data_directory.empty()) {
       return Fail(target.error());
     }
     return CheckStopped(missing);

@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "rescue/advice/node/node_commands.h"
 #include "rescue/common/base/holders.h"
 #include "rescue/common/base/signals_wait.h"
 #include "rescue/live/local/running_etcds.h"
@@ -27,13 +28,13 @@ bool LeadsTo(pid_t process, const std::string& path, const RealFileSystem& direc
 }
 
 std::unexpected<Error> EtcdInTheWay(const datadir::Target& target, std::string_view reason) {
-  const node::NodeKind& kind = *target.places.kind;
+  const std::string stop = node::StopCommand(target.places.host).InProse();
   return Fail(ErrorKind::kRefused, "in-use",
               fmt::format("cannot lock the data directory: {}", reason),
               fmt::format("run `{}` to see the state of the cluster. If quorum is "
                           "lost for good, stop etcd on this node{}{}, then run this command again",
                           RescueCommand("next", target.argument, target.options).text(),
-                          kind.procedures.stop.empty() ? "" : ": ", kind.procedures.stop));
+                          stop.empty() ? "" : ": ", stop));
 }
 
 std::unexpected<Error> NotThisMember(const host::Process& holder) {
@@ -64,7 +65,7 @@ pid_t LocalEtcd::FindHolder() const {
 }
 
 bool LocalEtcd::IsEtcdProgram(const host::Process& process) const {
-  return process.IsNamed(target_.places.kind->program) || process.IsNamed("etcd");
+  return process.IsNamed(target_.places.host.kind->program) || process.IsNamed("etcd");
 }
 
 bool LocalEtcd::ListensForPeers(const host::Process& process) const {
@@ -88,7 +89,8 @@ LocalEtcd::Use LocalEtcd::UseBy(const host::Process& process) const {
     return LeadsTo(process.id(), path, directory) ? Use::kProven : Use::kNone;
   }
   // A program that embeds etcd, such as K3s, does not show where etcd's data will be.
-  const std::string usual(target_.places.kind->data_directory);
+  const node::Node& node = target_.places.host;
+  const std::string usual = node.PathOf(node.kind->data_directory);
   const bool is_possible = !has_other_database && LeadsTo(process.id(), usual, directory);
   return is_possible ? Use::kPossible : Use::kNone;
 }
@@ -97,7 +99,7 @@ LocalEtcd::Use LocalEtcd::UseBy(const host::Process& process) const {
 std::vector<host::Process> LocalEtcd::FindStarted(Use at_least) const {
   std::vector<host::Process> started;
   for (const std::string_view program :
-       std::set<std::string_view>{"etcd", target_.places.kind->program}) {
+       std::set<std::string_view>{"etcd", target_.places.host.kind->program}) {
     for (const pid_t id : host::ProcessesNamed(program)) {
       host::Process process(id);
       if (IsEtcdProgram(process) && UseBy(process) >= at_least) {
@@ -243,7 +245,7 @@ Status LocalEtcd::CheckIsolated() {
 Status LocalEtcd::Kill(const host::Process& process) const {
   if (Status sent = process.Kill(); !sent) {
     Error error = std::move(sent).error();
-    const std::string_view stop = target_.places.kind->procedures.stop;
+    const std::string stop = node::StopCommand(target_.places.host).InProse();
     error.hint += fmt::format("{}stop etcd yourself{}{}", error.hint.empty() ? "" : ", or ",
                               stop.empty() ? "" : ": ", stop);
     return Fail(std::move(error));

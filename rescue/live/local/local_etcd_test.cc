@@ -105,8 +105,10 @@ TEST_CASE("AProxyWithTheMembersEnvironmentIsNotTheMember") {
 TEST_CASE("OnlyAProcessThatIsProvenToUseTheDirectoryIsKilled") {
   const Unpacked unpacked("3530-learner");
   datadir::Target target = live::OpenDirectory(unpacked.data(), "").value();
-  const node::NodeKind& k3s = node::KindOf("k3s");
-  target.places.kind = &node::WithPath(k3s, k3s.data_directory, unpacked.data());
+  node::NodeKind k3s = node::KindOf("k3s");
+  const std::string data = unpacked.data();
+  k3s.data_directory = data;
+  target.places.host.kind = &k3s;
   const std::string database = unpacked.data() + "/member/snap/db";
   const Sleeper other_k3s("A=b", "k3s-server");
   const Sleeper other_etcd("ETCD_DATA_DIR=/somewhere/else");

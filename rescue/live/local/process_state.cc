@@ -46,7 +46,7 @@ Fact IsConnectedToMember(const datadir::Target& target, const LocalProcess& proc
 
 std::string FindForeignAddress(const datadir::Target& target) {
   const node::Manifest& etcd = *target.manifest();
-  const node::NodeKind& kind = *target.places.kind;
+  const node::NodeKind& kind = *target.places.host.kind;
   const bool has_own_network =
       !etcd.mounts.empty() && !node::IsStaticPod(kind) && !kind.checks_own_address;
   if (target.is_copy() || has_own_network || SeesNodeFromContainer(target.node->layout)) {

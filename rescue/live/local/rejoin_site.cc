@@ -265,7 +265,7 @@ bool SharesNetworkWithEtcd(const datadir::Target& target) {
   if (etcd == nullptr || etcd->shell_command || target.is_copy()) return false;
   const std::string& seen_at = target.node->layout.data_directory;
   if (seen_at.starts_with("host/") || seen_at.contains("/kubelet/pods/")) return false;
-  return etcd->mounts.empty() || node::IsStaticPod(*target.places.kind);
+  return etcd->mounts.empty() || node::IsStaticPod(*target.places.host.kind);
 }
 
 Attributes AttributesForEtcd(const datadir::Target& target) {

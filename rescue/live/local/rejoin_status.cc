@@ -79,8 +79,8 @@ void FindMissing(const std::vector<Member>& removed, report::WayBack& way) {
 report::WayBack FindWayBack(const datadir::Target& target, const etcd::Findings& findings,
                             const causes::Observations& observations, causes::Diagnosis diagnosis) {
   report::WayBack way;
-  way.kind = &procedures::WithUser(*target.places.kind,
-                                   findings.backend ? findings.backend->users : etcd::Users());
+  way.host = procedures::WithUser(target.places.host,
+                                  findings.backend ? findings.backend->users : etcd::Users());
   way.diagnosis = std::move(diagnosis);
   way.plan = RescueCommand("plan", target.argument, target.options);
   way.runs = observations.process.is_running;

@@ -22,9 +22,9 @@ constexpr int kEventTimeoutMs = 100;
 }  // namespace
 
 Fact WouldBeRestarted(const datadir::Target& target, pid_t process) {
-  const node::NodeKind& kind = *target.places.kind;
+  const node::Node& host = target.places.host;
   const Fact configured = target.supervision().restarts;
-  if (kind.supervisor != node::Supervisor::kSystemd || host::ProgramOf(1) != "systemd") {
+  if (host.supervisor() != node::Supervisor::kSystemd || host::ProgramOf(1) != "systemd") {
     return configured;
   }
   // An etcd that was started in a login session is not the unit's, although it has the same data.

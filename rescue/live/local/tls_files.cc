@@ -157,7 +157,7 @@ observe::LiveCertificateProblems CheckTlsFiles(const datadir::Target& target, co
   if (target.manifest() == nullptr) return problems;
   const node::Layout& layout = target.node->layout;
   // What a disk lacks may be on another one, and K3s, RKE2 and k0s issue what is missing.
-  if (!target.is_copy() && layout.kind->home.usual.empty()) {
+  if (!target.is_copy() && layout.host.kind->home.usual.empty()) {
     for (const TlsFlags& flags : kTlsFlags) CheckFiles(view, layout, flags, problems.in_files);
   }
   // The probe may be rejected where etcd is not, for instance because of its source address.

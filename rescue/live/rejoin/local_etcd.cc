@@ -7,6 +7,7 @@
 
 #include <filesystem>
 
+#include "rescue/advice/node/node_commands.h"
 #include "rescue/common/base/text_encoding.h"
 #include "rescue/common/base/whole_file.h"
 #include "rescue/live/local/local_etcd.h"
@@ -53,26 +54,26 @@ Status StopEtcd(const datadir::Target& target, const std::string& database,
 }
 
 std::string SystemdUnitOf(const datadir::Target& target) {
-  const node::NodeKind& kind = *target.places.kind;
+  const node::Node& host = target.places.host;
   // The test of sd_booted(3).
   const bool has_systemd = ::access("/run/systemd/system", F_OK) == 0;
-  const bool is_unit =
-      target.manifest() != nullptr && kind.supervisor == node::Supervisor::kSystemd;
-  return has_systemd && is_unit ? std::string(kind.unit) : "";
+  const bool is_unit = target.manifest() != nullptr &&
+                       host.supervisor() == node::Supervisor::kSystemd && host.unit.is_known();
+  return has_systemd && is_unit ? host.unit.value : "";
 }
 
-std::string ContainerStartOf(const datadir::Target& target) {
-  const node::NodeKind& kind = *target.places.kind;
-  const bool is_container =
-      target.manifest() != nullptr && kind.supervisor == node::Supervisor::kContainer;
-  return is_container ? std::string(kind.procedures.start) : "";
+std::vector<std::string> ContainerStartOf(const datadir::Target& target) {
+  const node::Node& host = target.places.host;
+  if (host.supervisor() != node::Supervisor::kContainer || !host.container.is_known()) return {};
+  std::vector<std::string> command = WordsOf(host.runtime.value);
+  command.insert(command.end(), {"start", host.container.value});
+  return command;
 }
 
-// Docker and Podman allow nothing in a container's name that a shell would have to interpret.
-bool StartContainer(const std::string& command) {
+bool StartContainer(const std::vector<std::string>& command) {
   // This thread may be in another member's network, where Podman would connect the container.
   bool has_started = false;
-  host::RunIn(host::NetworkOf(::getpid()), [&] { has_started = RunQuietly(WordsOf(command)); });
+  host::RunIn(host::NetworkOf(::getpid()), [&] { has_started = RunQuietly(command); });
   return has_started;
 }
 
@@ -117,24 +118,25 @@ Status MoveManifestBack(const std::string& from, const std::string& to) {
 }
 
 Step HowToStart(const datadir::Target& target) {
-  const node::NodeKind& kind = *target.places.kind;
+  const node::Node& host = target.places.host;
+  const std::string start = node::HowToStart(host).command.shell;
   const auto with_command = [&](std::string sentence) {
     return Step{.sentence = std::move(sentence),
-                .command = std::string(kind.procedures.start),
+                .command = start,
                 .action = Action::kStart,
                 .is_one_line = true};
   };
-  if (kind.supervisor == node::Supervisor::kWorker && !kind.procedures.start.empty()) {
+  if (host.supervisor() == node::Supervisor::kWorker && !start.empty()) {
     return with_command("start etcd without kubelet's back-off of up to 5 minutes");
   }
   if (datadir::StartsPod(target)) {
     return {"kubelet starts etcd within 5 minutes; `systemctl restart kubelet` skips the back-off"};
   }
-  if (kind.supervisor == node::Supervisor::kStatefulSet ||
-      kind.supervisor == node::Supervisor::kWorker) {
+  if (host.supervisor() == node::Supervisor::kStatefulSet ||
+      host.supervisor() == node::Supervisor::kWorker) {
     return {"kubelet starts etcd within 5 minutes; deleting etcd's pod skips the back-off"};
   }
-  if (kind.procedures.start.empty()) {
+  if (start.empty()) {
     return {"start etcd with its usual flags, unless a supervisor restarts it"};
   }
   return with_command("start etcd, unless a supervisor restarts it");

@@ -20,9 +20,9 @@ std::string SystemdUnitOf(const datadir::Target& target);
 bool StartUnit(const std::string& unit);
 
 // Returns the command that starts etcd's container, or an empty string if etcd has none.
-std::string ContainerStartOf(const datadir::Target& target);
+std::vector<std::string> ContainerStartOf(const datadir::Target& target);
 // Runs that command, and returns whether it succeeded.
-bool StartContainer(const std::string& command);
+bool StartContainer(const std::vector<std::string>& command);
 
 // Moves a static pod's manifest back, unless `to` exists. Both paths are absolute.
 Status MoveManifestBack(const std::string& from, const std::string& to);

@@ -125,7 +125,7 @@ Result<Machine> ReadMachine(const Request& request) {
                                            .site = live::ObserveRejoinSite(machine.target),
                                            .rejoin = request.command}));
   LocalMember& local = machine.local;
-  local.kind = machine.target.places.kind;
+  local.host = machine.target.places.host;
   local.command = request.command;
   local.name = request.name;
   if (!request.peer_urls.empty()) {

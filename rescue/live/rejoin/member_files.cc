@@ -269,7 +269,7 @@ Status MemberFiles::StopEtcdOnKeptDatabase(const StopEtcd& stop) const {
   datadir::Target kept;
   kept.name = kept_.path;
   kept.places.directory = files.get();
-  kept.places.kind = target_.places.kind;
+  kept.places.host = target_.places.host;
   kept.data = std::move(files);
   return stop(kept, std::string(etcd::kBackendPath));
 }

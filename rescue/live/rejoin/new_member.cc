@@ -49,7 +49,6 @@ std::unexpected<Error> LogDiverges(const Cluster& cluster, const datadir::Target
                           "database, then rejoin the other members",
                           leader, FormatOptions(RestoreInPlace())));
   const StepPlace there = StepPlace::On(leader);
-  const node::NodeKind& kind = *target.places.kind;
   const auto is_voter = [](const ClusterMember& each) { return !each.member.is_learner; };
   // With further voters, that recovery would remove serving members.
   if (std::ranges::count_if(cluster.members, is_voter) > 1) {
@@ -59,18 +58,13 @@ std::unexpected<Error> LogDiverges(const Cluster& cluster, const datadir::Target
         {.command = RescueCommand("diagnose"), .place = there, .action = Action::kDiagnose}};
     return Fail(std::move(error));
   }
-  const auto step = [&](std::string_view command, std::string_view sentence, Action action) {
-    const bool is_known =
-        !command.empty() && target.manifest() != nullptr && !command.contains('\n');
-    return Step{std::string(is_known ? "" : sentence), std::string(is_known ? command : ""), there,
-                action};
-  };
-  const node::NodeKind& usual = node::KindOf(kind.name);
-  error.steps = {step(usual.procedures.stop, "stop etcd", Action::kStop),
-                 {.command = RescueCommand("apply", ShellWord(target.name), RestoreInPlace()),
-                  .place = there,
-                  .action = Action::kApply},
-                 step(usual.procedures.start, "start etcd", Action::kStart)};
+  const node::Node leaders = node::NodeLike(target.places.host);
+  error.steps = procedures::StopStep(leaders);
+  error.steps.push_back(
+      {.command = RescueCommand("apply", ShellWord(target.name), RestoreInPlace()),
+       .action = Action::kApply});
+  Append(error.steps, procedures::StartStep(leaders, /*starts_itself=*/false, leader));
+  for (Step& step : error.steps) step.place = there;
   return Fail(std::move(error));
 }
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "rescue/advice/causes/rejoin_observations.h"
-#include "rescue/advice/node/kinds.h"
+#include "rescue/advice/node/node.h"
 #include "rescue/live/rejoin/etcd_api.h"
 #include "rescue/live/rejoin/raft_roles.h"
 
@@ -21,7 +21,7 @@ struct LocalMember : causes::JoiningMember {
   std::uint64_t revision = 0;
 
   bool is_running = false;
-  const node::NodeKind* kind = &node::NodeKinds().back();
+  node::Node host;
   std::string command;  // that runs this rejoin again
 };
 

@@ -141,8 +141,8 @@ causes::RejoinFacts GatherFacts(const LocalMember& local, const Cluster& cluster
                                 const ClusterMember* own) {
   causes::RejoinFacts facts = causes::GatherRejoinFacts(
       local, AsClusterToJoin(cluster), own != nullptr ? std::optional(own->member) : std::nullopt);
-  facts.etcdctl = node::EtcdctlFor(*local.kind, cluster.leader().endpoint);
-  facts.is_etcdctl_portable = local.kind->is_etcdctl_portable();
+  facts.etcdctl = node::Format(node::ResolveEtcdctl(local.host, cluster.leader().endpoint));
+  facts.is_etcdctl_portable = node::IsEtcdctlPortable(local.host);
   if (own != &cluster.leader()) facts.etcdctl_on = causes::NameOf(cluster.leader().member);
   facts.rejoin = local.command;
   return facts;

@@ -14,7 +14,7 @@ namespace {
 // Returns where the manifest of etcd's static pod is, if it was moved away to stop etcd.
 std::string MovedManifestOf(const datadir::Target& target) {
   if (!target.node || target.node->layout.data_directory.starts_with("host/")) return {};
-  return target.node->layout.moved_manifest.empty() ? "" : "/" + target.node->layout.manifest;
+  return target.places.host.moved_manifest.is_known() ? "/" + target.node->layout.manifest : "";
 }
 
 // Returns whether etcd's unit or container was started. kubelet may still delay a static pod.
@@ -27,11 +27,11 @@ bool StartEtcd(const Outcome& outcome, const datadir::Target& target, const Prog
   if (!outcome.container_start.empty()) {
     is_started = StartContainer(outcome.container_start);
     if (!is_started)
-      progress(fmt::format("could not run `{}`", Printable(outcome.container_start)));
+      progress(fmt::format("could not run `{}`",
+                           Printable(fmt::to_string(fmt::join(outcome.container_start, " ")))));
   }
   if (outcome.moved_manifest.empty()) return is_started;
-  const Status moved =
-      MoveManifestBack(outcome.moved_manifest, std::string(target.places.kind->manifest));
+  const Status moved = MoveManifestBack(outcome.moved_manifest, target.places.host.manifest.value);
   if (!moved) {
     progress(fmt::format("could not move {} back: {}", Printable(outcome.moved_manifest),
                          moved.error().message));
@@ -104,12 +104,12 @@ Status Rejoin::Observe(SecretBytes password) {
   LocalMember& local = machine_.local;
   outcome_.directory = target.name;
   outcome_.diagnose = DiagnoseCommand(target);
-  if (!procedures::Rejoins(*target.places.kind)) {
+  if (!procedures::Rejoins(target.places.host)) {
     outcome_.own_way = procedures::ReplaceMemberStep(
-        *target.places.kind, {local.id, local.name, local.peer_urls, {}}, {});
+        target.places.host, {local.id, local.name, local.peer_urls, {}}, {});
     return Fail(ErrorKind::kRefused, "managed-membership",
                 fmt::format("rejoin: on a {} node, the distribution manages etcd's membership",
-                            target.places.kind->name),
+                            target.places.host.kind->name),
                 "use the distribution's own procedure");
   }
   ASSIGN_OR_RETURN(auto tls, live::LoadTls(live::ClientTlsFiles(target)));

@@ -16,10 +16,11 @@ struct Outcome {
   // Set with the error "managed-membership": the distribution's way, as a step with commands.
   Steps own_way;
   std::optional<Plan> plan;
-  std::string kept_directory;   // where the plan puts the old data
-  std::string unit;             // the systemd unit that the plan starts; may be empty
-  std::string container_start;  // the command with which it starts a container; may be empty
-  std::string moved_manifest;   // the static pod's manifest that the plan moves back; may be empty
+  std::string kept_directory;  // where the plan puts the old data
+  std::string unit;            // the systemd unit that the plan starts; may be empty
+  std::vector<std::string>
+      container_start;         // the command with which it starts a container; may be empty
+  std::string moved_manifest;  // the static pod's manifest that the plan moves back; may be empty
 
   bool has_begun = false;  // the cluster or the data directory may have been changed
   std::uint64_t member_id = 0;

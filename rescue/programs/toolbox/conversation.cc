@@ -4,7 +4,9 @@
 
 #include <filesystem>
 
+#include "rescue/advice/node/node_commands.h"
 #include "rescue/advice/procedures/local_steps.h"
+#include "rescue/advice/procedures/steps.h"
 #include "rescue/common/base/command.h"
 #include "rescue/common/base/json.h"
 #include "rescue/common/base/step_list.h"
@@ -156,6 +158,14 @@ bool LacksNames(const Status& status, const RescueWords& words) {
   const session::ChangeRequest& change = words.places.request.change;
   return !status && status.error().code == "no-name" && !change.backup.from.empty() &&
          change.options.name.empty() && change.options.peer_urls.empty();
+}
+
+// Whether something starts etcd with a name and a peer URL of the operator's choice. K3s, RKE2 and
+// k0s derive both from the machine, and so does kubeadm on a machine that has no etcd yet.
+bool HasOwnSettings(const session::Outcome& outcome) {
+  if (!outcome.node || !outcome.host.kind->home.usual.empty()) return false;
+  const node::Layout& layout = outcome.node->layout;
+  return layout.etcd || layout.pod || layout.host.unit.is_known();
 }
 
 std::string Options(const OwnNames& own) {
@@ -346,7 +356,9 @@ Status Conversation::RunPipeline() {
     outcome_ = {};
     status = session::Run(*request_, lines, outcome_);
   }
-  if (is_person_ && LacksNames(status, words_)) own_ = NamesOfThisMachine();
+  if (is_person_ && LacksNames(status, words_) && !HasOwnSettings(outcome_)) {
+    own_ = NamesOfThisMachine();
+  }
   if (!own_) return status;
   request_->change.options.name = own_->name;
   request_->change.options.peer_urls = {own_->peer_url};
@@ -469,10 +481,10 @@ int Conversation::SayNoRescueIsNeeded(const Error& refusal) const {
   }
   // The operator may know that this cluster has lost its data.
   if (!words_.places.request.change.backup.from.empty() && !words_.next.apply.empty()) {
-    const std::string_view stop = outcome_.kind->procedures.stop;
+    const node::NodeCommand stop = node::StopCommand(outcome_.host);
     Steps steps = {Heading(
         "to replace its data with the backup, stop etcd on every member, and restore it here")};
-    if (!stop.empty()) steps.push_back({.command = std::string(stop), .action = Action::kStop});
+    if (!stop.empty()) Append(steps, procedures::WithCommand({.action = Action::kStop}, stop));
     steps.push_back({.command = words_.next.apply, .action = Action::kRestore});
     report::SaySteps("otherwise", steps, lines);
   }

@@ -45,8 +45,9 @@ struct OpenedData {
   std::vector<std::string> notes = {};
 
   std::string Etcdctl() const {
-    return target == nullptr ? "etcdctl"
-                             : node::EtcdctlFor(*target->places.kind, "", /*reads_input=*/true);
+    return target == nullptr
+               ? "etcdctl"
+               : node::Format(node::ResolveEtcdctl(target->places.host, ""), /*reads_input=*/true);
   }
 };
 

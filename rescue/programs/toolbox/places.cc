@@ -4,6 +4,7 @@
 
 #include <filesystem>
 
+#include "rescue/advice/node/node_commands.h"
 #include "rescue/common/base/command.h"
 #include "rescue/common/base/linked_files.h"
 #include "rescue/live/local/directories.h"
@@ -93,7 +94,8 @@ std::string OfferBackup(const node::Inventory& search) {
   const node::Layout* const place = search.awaited();
   if (place && !place->sqlite.empty()) {
     return fmt::format("{} uses SQLite on this node ({}), so there is no etcd to recover; {}",
-                       place->kind->name, place->sqlite, place->kind->procedures.start);
+                       place->host.kind->name, place->sqlite,
+                       node::HowToStart(place->host).command.shell);
   }
   if (const std::vector<std::string> copies = search.UnusedData(); !copies.empty()) {
     return fmt::format(

@@ -2,6 +2,7 @@
 
 #include <thread>
 
+#include "rescue/advice/node/node_commands.h"
 #include "rescue/common/base/holders.h"
 
 namespace rescue::datadir {
@@ -44,7 +45,7 @@ bool ReadConsistently(const Target& target, const std::function<bool()>& read) {
 }
 
 std::unexpected<Error> WritesTooMuch(const Target& target, std::string_view writer) {
-  const std::string_view stop = target.places.kind->procedures.stop;
+  const std::string stop = node::StopCommand(target.places.host).InProse();
   return Fail(
       ErrorKind::kRefused, "etcd-writes",
       fmt::format("cannot read the data directory: {} writes to it continuously, so a consistent "

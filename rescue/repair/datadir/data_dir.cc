@@ -8,6 +8,7 @@
 #include <system_error>
 
 #include "rescue/advice/node/inventory.h"
+#include "rescue/advice/node/node_commands.h"
 #include "rescue/common/base/holders.h"
 #include "rescue/common/base/linked_files.h"
 #include "rescue/common/base/mounted_file_system.h"
@@ -18,7 +19,7 @@
 #include "rescue/etcd/raftlog/log.h"
 #include "rescue/etcd/raftlog/snap.h"
 #include "rescue/repair/datadir/interrupted_apply.h"
-#include "rescue/repair/datadir/kind_for_data.h"
+#include "rescue/repair/datadir/node_for_data.h"
 #include "rescue/repair/datadir/wal_dir.h"
 
 namespace rescue::datadir {
@@ -29,13 +30,12 @@ namespace fs = std::filesystem;
 constexpr std::string_view kJournalSuffix = ".etcd-rescue";
 
 // Who it is, and how it is stopped here.
-std::unexpected<Error> InUse(std::string_view path, const UniqueFd& fd,
-                             const node::NodeKind& kind) {
+std::unexpected<Error> InUse(std::string_view path, const UniqueFd& fd, const node::Node& host) {
   struct stat status{};
   (void)::fstat(fd.get(), &status);
   const pid_t locker = host::LockerOf(status.st_dev, status.st_ino);
   const std::string who = locker == 0 ? "" : host::ProcessName(locker);
-  if (locker != 0 && host::ProgramOf(locker) != kind.program) {
+  if (locker != 0 && host::ProgramOf(locker) != host.kind->program) {
     return Fail(
         ErrorKind::kRefused, "in-use",
         fmt::format("cannot lock {}: it is locked by {}, which is not etcd", path, who),
@@ -43,19 +43,19 @@ std::unexpected<Error> InUse(std::string_view path, const UniqueFd& fd,
             "wait for that process to exit, or stop it with `kill {}`; then run this command again",
             locker));
   }
+  const std::string stop = node::StopCommand(host).InProse();
   return Fail(ErrorKind::kRefused, "in-use",
               fmt::format("cannot lock {}: etcd is running: {}", path,
                           locker == 0 ? "the etcd process is not visible to etcd-rescue" : who),
-              kind.procedures.stop.empty()
-                  ? "stop etcd, then run this command again"
-                  : fmt::format("stop etcd: {}; when {}, run this command again",
-                                kind.procedures.stop, kind.procedures.is_stopped));
+              stop.empty() ? "stop etcd, then run this command again"
+                           : fmt::format("stop etcd: {}; when {}, run this command again", stop,
+                                         node::HowToSeeStop(host)));
 }
 
 bool WouldBlock() { return errno == EWOULDBLOCK || errno == EAGAIN || errno == EACCES; }
 
 Result<UniqueFd> LockSegment(const RealFileSystem& files, const std::string& path,
-                             DataLock::Kind kind, const node::NodeKind& node) {
+                             DataLock::Kind kind, const node::Node& node) {
   const bool exclusive = kind == DataLock::Kind::kExclusive;
   ASSIGN_OR_RETURN(UniqueFd fd, files.OpenDescriptor(path, exclusive ? O_RDWR : O_RDONLY));
   struct flock lock{};
@@ -92,7 +92,7 @@ Result<node::Layout> FindLayout(const FileView& volume, const std::string& data_
   std::set<std::uint64_t> clusters;
   for (const node::Layout& one : all) {
     const auto log = raftlog::ReadLog(volume, JoinPath(one.data_directory, etcd::kLogDirectory));
-    if (!log || !kinds.insert(one.kind).second ||
+    if (!log || !kinds.insert(one.host.kind).second ||
         !clusters.insert(log->metadata.cluster_id).second) {
       return found;
     }
@@ -197,10 +197,10 @@ Status RefuseInside(const DataPlaces& places, const RealFileSystem& files, std::
 }
 
 Result<UniqueFd> LockBackend(const RealFileSystem& files, std::string_view path, int operation,
-                             const node::NodeKind& kind) {
+                             const node::Node& host) {
   ASSIGN_OR_RETURN(UniqueFd fd, files.OpenDescriptor(path, O_RDONLY));
   if (::flock(fd.get(), operation | LOCK_NB) == 0) return fd;
-  if (WouldBlock()) return InUse(path, fd, kind);
+  if (WouldBlock()) return InUse(path, fd, host);
   return FailErrno("lock", path, errno);
 }
 
@@ -251,7 +251,7 @@ Result<DataLock> DataLock::Take(const DataPlaces& places, Kind kind) {
   }
   for (const std::string& path : backends) {
     auto held = LockBackend(*places.directory, path, kind == Kind::kExclusive ? LOCK_EX : LOCK_SH,
-                            *places.kind);
+                            places.host);
     if (!held && IsNotFound(held.error())) continue;
     if (!held) return Fail(std::move(held).error());
     lock.held_.push_back(*std::move(held));
@@ -267,7 +267,7 @@ Result<DataLock> DataLock::Take(const DataPlaces& places, Kind kind) {
   for (const auto& entry : *entries) {
     if (entry.type != FileType::kRegular || !raftlog::ParseSegmentName(entry.name)) continue;
     ASSIGN_OR_RETURN(UniqueFd fd,
-                     LockSegment(files, JoinPath(directory, entry.name), kind, *places.kind));
+                     LockSegment(files, JoinPath(directory, entry.name), kind, places.host));
     lock.held_.push_back(std::move(fd));
   }
   return lock;
@@ -325,8 +325,8 @@ Result<Target> OpenDirectory(const std::string& data_directory,
   ASSIGN_OR_RETURN(LogPlace log,
                    FindLogOnMachine(*files, directory.string(), node.layout, log_directory));
   SetPlaces(target, std::move(files), std::move(log));
-  target.places.kind = &KindOnMachine(node.layout, KindForData(node.layout, *target.data));
-  if (!node.layout.kind->data_directory.empty() || node.layout.etcd ||
+  target.places.host = NodeOnMachine(node.layout, NodeForData(node.layout, *target.data));
+  if (!node.layout.host.kind->data_directory.empty() || node.layout.etcd ||
       !node.layout.covered_by.empty() || !node.layout.instead.empty() || node.layout.user ||
       !node.layout.faults.empty()) {
     target.node = std::move(node);
@@ -363,7 +363,7 @@ Result<Target> OpenVolumeData(const RealFileSystem& volume, const std::string& v
   ASSIGN_OR_RETURN(auto files, volume.OpenAsRoot(layout.data_directory));
   ASSIGN_OR_RETURN(LogPlace log, FindLogOnVolume(volume, *files, layout, log_directory));
   SetPlaces(target, std::move(files), std::move(log));
-  target.places.kind = &KindForData(layout, *target.data);
+  target.places.host = NodeForData(layout, *target.data);
   if (!journal_directory.empty()) {
     ASSIGN_OR_RETURN(target.journal, PlaceOnMachine(journal_directory));
     RETURN_IF_ERROR(RefuseJournalInside(target));
@@ -396,9 +396,11 @@ Result<std::string> CreateDeletedDirectory(RealFileSystem& volume,
 }
 
 bool StartsPod(const Target& target) {
-  const node::NodeKind& kind = *target.places.kind;
-  return target.manifest() != nullptr && !target.node->layout.is_mounted && IsStaticPod(kind) &&
-         LastName(ParentPath(target.node->layout.manifest)) == LastName(ParentPath(kind.manifest));
+  const node::Node& host = target.places.host;
+  return target.manifest() != nullptr && !target.node->layout.is_mounted &&
+         IsStaticPod(*host.kind) &&
+         LastName(ParentPath(target.node->layout.manifest)) ==
+             LastName(ParentPath(host.manifest.value));
 }
 
 namespace {
@@ -407,7 +409,7 @@ namespace {
 // if a rename cannot do that.
 std::string HowToExchange(const node::Layout& layout, const std::string& used) {
   const std::string named = "/" + layout.data_directory;
-  const std::string_view stop = layout.is_mounted ? "" : layout.kind->procedures.stop;
+  const std::string stop = layout.is_mounted ? "" : node::StopCommand(layout.host).shell;
   struct stat parent{};
   struct stat status{};
   const bool exists = ::lstat(used.c_str(), &status) == 0;
@@ -425,11 +427,11 @@ std::string HowToExchange(const node::Layout& layout, const std::string& used) {
 }  // namespace
 
 Status RefuseUnused(const Target& target, const etcd::PlanOptions& options) {
-  const node::NodeKind& kind = *target.places.kind;
-  if (!kind.procedures.refused.empty() && !options.accepted.contains("managed-etcd")) {
+  const node::Node& host = target.places.host;
+  if (!host.kind->procedures.refused.empty() && !options.accepted.contains("managed-etcd")) {
     return Overridable(
         Fail(ErrorKind::kRefused, "managed-etcd",
-             fmt::format("cannot rescue {}: {}", target.name, kind.procedures.refused),
+             fmt::format("cannot rescue {}: {}", target.name, host.kind->procedures.refused),
              Offer("[to rescue it anyway, add <--accept> managed-etcd]")));
   }
   if (!target.node || options.accepted.contains("other-directory")) return {};
@@ -439,7 +441,7 @@ Status RefuseUnused(const Target& target, const etcd::PlanOptions& options) {
   if (const std::string& cover = layout.covered_by; !cover.empty()) {
     const bool is_disk = !cover.starts_with('/') || cover.starts_with("/dev/");
     // Docker mounts the volume of a container, and an NFS export is not a disk.
-    const bool needs_mount = !layout.container.name.empty() || cover.contains(":/");
+    const bool needs_mount = layout.host.container.is_known() || cover.contains(":/");
     return Overridable(Fail(
         ErrorKind::kRefused, "other-directory",
         fmt::format(

@@ -26,7 +26,7 @@ struct DataPlaces {
   const RealFileSystem* directory = nullptr;  // rooted at the data directory
   const RealFileSystem* log = nullptr;        // rooted at the log's directory; null: member/wal
   std::string log_path;  // as the operator knows it; empty: member/wal in the data directory
-  const node::NodeKind* kind = &node::NodeKinds().back();  // how its etcd is stopped and started
+  node::Node host;       // how its etcd is stopped and started
 };
 
 // Keeps an etcd (and a second etcd-rescue) away from a data directory while it lives.
@@ -62,7 +62,7 @@ Fact IsLocked(const DataPlaces& places, std::string_view database = etcd::kBacke
 
 // The lock by which an etcd that is started waits for this backend.
 Result<UniqueFd> LockBackend(const RealFileSystem& files, std::string_view path, int operation,
-                             const node::NodeKind& kind = node::NodeKinds().back());
+                             const node::Node& host = {});
 
 struct Target {
   std::string name;  // a path, or a disk's
@@ -83,7 +83,7 @@ struct Target {
   // Whether the data is on another node's disk, as far as that can be seen.
   bool is_copy() const { return volume != nullptr || (node && node->layout.is_mounted); }
   node::Supervision supervision() const {
-    return node::SupervisionOf(*places.kind, node ? &node->layout : nullptr);
+    return node::SupervisionOf(*places.host.kind, node ? &node->layout : nullptr);
   }
   // What its etcd is started with; null when that is not known.
   const node::Manifest* manifest() const {

@@ -30,7 +30,7 @@ etcd::NodeEtcd EtcdForRestore(const Target& target) {
   if (!target.node) return etcd;
   const node::Layout& layout = target.node->layout;
   if (layout.user && ::geteuid() == 0) etcd.owner = {layout.user->uid, layout.user->gid};
-  if (layout.etcd && HasAllFlags(*layout.etcd, *layout.kind)) {
+  if (layout.etcd && HasAllFlags(*layout.etcd, *layout.host.kind)) {
     etcd.name = "default";
     etcd.peer_urls = {"http://localhost:2380"};
   } else if (layout.pod && !target.is_copy()) {

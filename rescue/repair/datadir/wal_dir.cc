@@ -199,7 +199,7 @@ Result<LogPlace> LinkedOnVolume(const RealFileSystem& volume, const RealFileSyst
   std::optional<std::string> path = JoinPath(layout.data_directory, kLogPath);
   if (text.starts_with('/')) {
     const auto on_node = layout.etcd ? node::HostPath(*layout.etcd, text) : std::nullopt;
-    path = node::NodeFiles(volume, *layout.kind).PathOf(on_node.value_or(text));
+    path = node::NodeFiles(volume, *layout.host.kind).PathOf(on_node.value_or(text));
   }
   if (path) {
     if (auto files = volume.OpenBelow(*path)) return LogPlace{*std::move(files), Shown(text)};

@@ -1,10 +1,10 @@
 #include "rescue/repair/observe/commands.h"
 
 #include "rescue/advice/causes/cures.h"
+#include "rescue/advice/node/etcdctl.h"
 #include "rescue/advice/procedures/etcdctl_steps.h"
 #include "rescue/advice/procedures/replace_member.h"
 #include "rescue/advice/procedures/steps.h"
-#include "rescue/common/base/command.h"
 #include "rescue/common/base/linked_files.h"
 #include "rescue/common/base/step_list.h"
 #include "rescue/repair/datadir/full_disk.h"
@@ -39,37 +39,34 @@ StepCommand RejoinCommand(const datadir::Target& target, const raftlog::Member& 
   return RescueCommand("rejoin", target.argument, std::move(options));
 }
 
-std::string WithAddress(std::string_view command, const raftlog::Member& self) {
-  const std::string host = procedures::HostOf(self);
-  const StandIn address[] = {{"ADDRESS", host}};
-  return FillIn(command, address);
+Steps ShutDownSteps(const node::Node& host, const raftlog::Member& self) {
+  node::NodeCommand command =
+      node::CommandFor(host, host.kind->procedures.shut_down, procedures::WordsFor(self));
+  if (command.empty()) return {};
+  Steps steps = procedures::WithCommand({.action = Action::kStop}, std::move(command));
+  steps.push_back({.sentence = "leave it switched off until it is to be replaced"});
+  return steps;
 }
 
-Steps ShutDownSteps(const node::NodeKind& kind, const raftlog::Member& self) {
-  if (kind.procedures.shut_down.empty()) return {};
-  return {{.command = WithAddress(kind.procedures.shut_down, self), .action = Action::kStop},
-          {.sentence = "leave it switched off until it is to be replaced"}};
-}
-
-void AddStartAndStop(const datadir::Target& target, const node::NodeKind& kind,
+void AddStartAndStop(const datadir::Target& target, const node::Node& host,
                      const causes::Observations& observed, causes::Commands& commands) {
   const std::string& name = observed.self.member.name;
   const node::Supervision supervision = target.supervision();
   commands.start = target.is_copy()
-                       ? procedures::StartNodeStep(kind, supervision.starts_at_boot, name)
-                       : procedures::StartStep(kind, datadir::StartsPod(target), name);
+                       ? procedures::StartNodeStep(host, supervision.starts_at_boot, name)
+                       : procedures::StartStep(host, datadir::StartsPod(target), name);
   const bool is_stopped_for_good = supervision.restarts.is_no() && !observed.process.is_running;
   // Stopping kubelet affects every pod of the node, and repairs work beside a crashing pod.
   const bool is_left_crashing =
-      kind.supervisor == node::Supervisor::kWorker && !observed.process.is_running;
+      host.supervisor() == node::Supervisor::kWorker && !observed.process.is_running;
   if (!is_stopped_for_good && !is_left_crashing && !target.is_copy())
-    commands.stop = procedures::StopStep(kind);
+    commands.stop = procedures::StopStep(host);
   // The commands for a StatefulSet scale all of it, which would stop the other members.
   const bool may_have_running_members =
       std::ranges::any_of(observed.others, [](const causes::MemberState& other) {
         return other.reach != causes::Reach::kDown && other.reach != causes::Reach::kUnreachable;
       });
-  if (kind.supervisor == node::Supervisor::kStatefulSet && may_have_running_members &&
+  if (host.supervisor() == node::Supervisor::kStatefulSet && may_have_running_members &&
       !target.is_copy()) {
     commands.start = {{.sentence = "wait for kubelet to restart this member's pod, or delete the "
                                    "pod to skip the back-off",
@@ -79,8 +76,8 @@ void AddStartAndStop(const datadir::Target& target, const node::NodeKind& kind,
     }
   }
   if (observed.process.overdue) {
-    const std::string restart(kind.supervisor == node::Supervisor::kWorker
-                                  ? kind.procedures.start
+    const std::string restart(host.supervisor() == node::Supervisor::kWorker
+                                  ? node::HowToStart(host).command.shell
                                   : "systemctl restart kubelet");
     commands.start = {{.sentence = "start etcd by restarting kubelet",
                        .command = restart,
@@ -89,7 +86,7 @@ void AddStartAndStop(const datadir::Target& target, const node::NodeKind& kind,
   }
   // A node without a shell is switched off instead, and a StatefulSet's pod is gone once it is stopped.
   const bool can_confirm =
-      kind.procedures.launcher.empty() && kind.supervisor != node::Supervisor::kStatefulSet;
+      host.kind->procedures.launcher.empty() && host.supervisor() != node::Supervisor::kStatefulSet;
   if (!commands.stop.empty() && can_confirm) {
     commands.confirm_stop = {ConfirmStep(Expectation::kStopped, target.argument, target.options)};
   }
@@ -102,21 +99,24 @@ causes::Commands MakeCommands(const datadir::Target& target, const causes::Obser
                               const node::CertificateFaults& faults) {
   const etcd::Backend backend =
       findings != nullptr ? findings->backend.value_or(etcd::Backend()) : etcd::Backend();
-  const node::NodeKind& kind = procedures::WithUser(*target.places.kind, backend.users);
+  const node::Node host = procedures::WithUser(target.places.host, backend.users);
   const raftlog::Member self = procedures::AsItListens(observed.self.member, target.manifest());
   causes::Commands commands;
   commands.target = target.argument;
   commands.target_options = target.options;
   commands.directory = ShellWord(target.name);
   commands.access = datadir::OptionsOf(target.access);
-  if (!target.is_copy()) commands.launcher = WithAddress(kind.procedures.launcher, self);
-  commands.shut_down = ShutDownSteps(kind, self);
-  commands.has_etcdctl = kind.procedures.compacts;
-  commands.is_etcdctl_portable = kind.is_etcdctl_portable();
-  commands.get_etcdctl = procedures::GetEtcdctlStep(kind, self);
+  if (!target.is_copy()) {
+    commands.launcher =
+        node::CommandFor(host, host.kind->procedures.launcher, procedures::WordsFor(self)).shell;
+  }
+  commands.shut_down = ShutDownSteps(host, self);
+  commands.has_etcdctl = host.kind->procedures.compacts;
+  commands.is_etcdctl_portable = node::IsEtcdctlPortable(host);
+  commands.get_etcdctl = procedures::GetEtcdctlStep(host, self);
   std::vector<raftlog::Member> serving;
   raftlog::Member healthy;
-  commands.etcdctl = commands.etcdctl_of_others = procedures::EtcdctlOn(kind, self);
+  commands.etcdctl = commands.etcdctl_of_others = procedures::EtcdctlOn(host, self);
   for (const causes::MemberState& other : observed.others) {
     if (other.reach != causes::Reach::kHasLeader) continue;
     healthy = other.member;
@@ -127,14 +127,14 @@ causes::Commands MakeCommands(const datadir::Target& target, const causes::Obser
     const auto own_entry =
         std::ranges::find(other.members, other.member.peer_urls, &raftlog::Member::peer_urls);
     commands.etcdctl_of_others =
-        procedures::EtcdctlOn(kind, own_entry != other.members.end() ? *own_entry : other.member);
+        procedures::EtcdctlOn(host, own_entry != other.members.end() ? *own_entry : other.member);
     if (other.is_leader) commands.etcdctl_of_leader = commands.etcdctl_of_others;
   }
-  AddStartAndStop(target, kind, observed, commands);
-  commands.restart = procedures::RestartStep(kind);
-  commands.renew = node::RenewStep(kind, faults);
+  AddStartAndStop(target, host, observed, commands);
+  commands.restart = procedures::RestartStep(host);
+  commands.renew = node::RenewStep(host, faults);
   commands.rejoin = procedures::ReplaceMemberStep(
-      kind, self, RejoinCommand(target, self, NeedsLogin(observed, backend.users)), healthy);
+      host, self, RejoinCommand(target, self, NeedsLogin(observed, backend.users)), healthy);
   if (target.name.empty()) {
     // Nothing on this machine starts etcd.
     commands.start = commands.stop = commands.confirm_stop = {};
@@ -145,7 +145,7 @@ causes::Commands MakeCommands(const datadir::Target& target, const causes::Obser
     commands.free_disk = datadir::FreeDiskStep(target, *MachineFiles());
   }
   commands.free_quota = procedures::CompactionStep(
-      kind, self, serving, backend.compacted < backend.latest.main ? backend.latest.main : 0);
+      host, self, serving, backend.compacted < backend.latest.main ? backend.latest.main : 0);
   return commands;
 }
 

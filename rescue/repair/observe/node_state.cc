@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
+#include "rescue/advice/node/node_commands.h"
 #include "rescue/advice/node/quota.h"
 #include "rescue/common/base/linked_files.h"
 #include "rescue/repair/datadir/rejoin_marker.h"
@@ -97,7 +98,7 @@ void NoteRejoins(const datadir::Target& target, causes::Access& access) {
 Steps FindForceFlag(const datadir::Target& target, bool is_running) {
   const node::Manifest* etcd = target.manifest();
   // A distribution that generates the flags does so again at each start.
-  const bool is_generated = !target.places.kind->procedures.edited_in.empty();
+  const bool is_generated = !target.places.host.kind->procedures.edited_in.empty();
   if (!etcd->force_new_cluster || (is_generated && !is_running)) return {};
   node::Layout configured;
   if (is_running) {
@@ -121,20 +122,20 @@ NodeView::NodeView(const datadir::Target& target)
   if (layout.is_mounted || !layout.instead.empty()) return;
   std::optional<std::string> root;
   if (target.volume == nullptr) root = layout.data_directory.starts_with("host/") ? "host" : "";
-  files_.emplace(*view_, *target.places.kind, root);
-  unit_ = node::ReadUnit(*files_, target.places.kind->unit);
+  files_.emplace(*view_, *target.places.host.kind, root);
+  unit_ = node::ReadUnit(*files_, target.places.host.unit.value);
 }
 
 causes::Configuration ReadConfiguration(const datadir::Target& target, bool is_running) {
   constexpr unsigned kEtcd3 = 3;
   causes::Configuration configuration;
   configuration.quota = node::QuotaOf(target.node ? &target.node->layout : nullptr);
-  const node::NodeKind& kind = *target.places.kind;
-  configuration.file = kind.procedures.edited_in;
-  configuration.is_generated = !kind.procedures.edited_in.empty();
-  configuration.checks_own_address = kind.checks_own_address;
+  const node::Node& host = target.places.host;
+  configuration.file = node::SentenceFor(host, host.kind->procedures.edited_in);
+  configuration.is_generated = !host.kind->procedures.edited_in.empty();
+  configuration.checks_own_address = host.kind->checks_own_address;
   configuration.is_pod =
-      kind.supervisor == node::Supervisor::kKubelet || (target.node && target.node->layout.pod);
+      host.supervisor() == node::Supervisor::kKubelet || (target.node && target.node->layout.pod);
   const node::Manifest* const etcd = target.manifest();
   if (etcd == nullptr) return configuration;
   configuration.name = etcd->name;

@@ -18,7 +18,7 @@ using Origin = datadir::SetAside::Origin;
 constexpr std::chrono::nanoseconds kAbandonedAfter = std::chrono::hours(24);
 
 bool IsContainer(const datadir::Target& target) {
-  return target.node && target.places.kind->supervisor == node::Supervisor::kContainer;
+  return target.node && target.places.host.supervisor() == node::Supervisor::kContainer;
 }
 
 // The volumes of removed containers are not among the node's data directories.

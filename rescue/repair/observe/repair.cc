@@ -10,7 +10,7 @@ Result<etcd::Advice> PlanEveryStrategy(const datadir::Target& target, const File
                                        const etcd::Findings& findings) {
   etcd::PlanOptions base;
   base.token = "etcd-rescue";  // only to see whether a restore with new IDs works
-  base.keys_read_first = target.places.kind->keys_read_first;
+  base.keys_read_first = target.places.host.kind->keys_read_first;
   if (const node::Manifest* const etcd = target.manifest(); etcd != nullptr && !findings.log) {
     base.name = etcd->name;
     base.peer_urls = etcd->initial_advertise_peer_urls;

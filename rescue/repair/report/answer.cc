@@ -4,6 +4,7 @@
 #include <ctime>
 #include <ranges>
 
+#include "rescue/advice/node/node_commands.h"
 #include "rescue/advice/procedures/steps.h"
 #include "rescue/etcd/inspect/diagnosis.h"
 #include "rescue/repair/report/compaction_text.h"
@@ -77,11 +78,13 @@ void SayBackup(const Outcome& outcome, Lines& lines) {
 
 // Whoever sets things right on this kind of node would undo the rescue.
 void SayWhoUndoesIt(const Outcome& outcome, Lines& lines) {
-  const node::NodeKind& kind = *outcome.kind;
-  if (kind.procedures.undone_by.empty()) return;
-  lines.push_back({"caution", std::string(kind.procedures.undone_by)});
-  if (kind.procedures.hold_back.empty()) return;
-  lines.push_back({"first", procedures::HoldBack(kind, outcome.plan->removed), true});
+  const node::Node& host = outcome.host;
+  if (host.kind->procedures.undone_by.empty()) return;
+  lines.push_back({"caution", std::string(host.kind->procedures.undone_by)});
+  const node::NodeCommand hold_back = procedures::HoldBack(host, outcome.plan->removed);
+  if (hold_back.empty()) return;
+  lines.push_back({"first", hold_back.shell, true});
+  for (const StepLine& line : Render(hold_back.lookups)) lines.push_back({"", line.text, true});
 }
 
 // Whoever comes back after a rescue, or takes over from somebody, has to go on with it.
@@ -101,27 +104,28 @@ void SayRunning(const Outcome& outcome, Lines& lines) {
     lines.push_back({"running", fmt::format("{}: {}", outcome.running, text)});
   };
   const node::Layout* const layout = outcome.node ? &outcome.node->layout : nullptr;
-  if (layout != nullptr && !layout->moved_manifest.empty()) {
+  if (layout != nullptr && layout->host.moved_manifest.is_known()) {
     return say(
         fmt::format("etcd's manifest was moved to {}, but kubelet has not stopped etcd; apply "
                     "kills etcd with SIGKILL",
-                    Printable(layout->moved_manifest, 200)));
+                    Printable(layout->host.moved_manifest.value, 200)));
   }
-  const std::string stop(outcome.kind->procedures.stop);
+  const node::NodeCommand stop = node::StopCommand(outcome.host);
   if (!CanTakeOver(*outcome.plan)) {
     say("stop it first, because it would not notice the new WAL");
-    if (!stop.empty()) lines.push_back({"", stop, true});
+    if (!stop.empty()) lines.push_back({"", stop.shell, true});
   } else if (outcome.supervision.restarts.is_no()) {
-    say("apply kills etcd with SIGKILL; nothing restarts etcd, so start it afterwards");
+    return say("apply kills etcd with SIGKILL; nothing restarts etcd, so start it afterwards");
   } else {
     say(outcome.supervision.restarts.is_yes()
             ? "apply kills it with SIGKILL, and it restarts"
             : "apply kills it with SIGKILL; whether anything restarts it is unknown");
     lines.push_back({"",
                      stop.empty() ? "to keep undo possible, stop it first"
-                                  : "to keep undo possible, stop it first: " + stop,
+                                  : "to keep undo possible, stop it first: " + stop.shell,
                      true});
   }
+  for (const StepLine& line : Render(stop.lookups)) lines.push_back({"", line.text, true});
 }
 
 void SayCause(const Outcome& outcome, Lines& lines) {

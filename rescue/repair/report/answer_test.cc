@@ -4,6 +4,7 @@
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/matchers/catch_matchers_string.hpp>
 
+#include "rescue/advice/node/node_testing.h"
 #include "rescue/repair/report/next_steps.h"
 #include "rescue/repair/report/outcome_testing.h"
 
@@ -66,7 +67,7 @@ TEST_CASE("ADatabaseThatWasFullNeedsSpaceWhetherItsAlarmIsClearedOrNot") {
   CHECK(disarm < steps.find("--quota-backend-bytes="));
   CHECK_THAT(Said(outcome), ContainsSubstring("WARNING   the database is full"));
   // On a node whose etcdctl is in the pod, the same commands work after one more.
-  outcome.kind = &node::KindOf("kubeadm");
+  outcome.host = node::testing::UsualNode("kubeadm");
   CHECK_THAT(StepsText(outcome), ContainsSubstring("here:  etcdctl() { crictl exec ") &&
                                      ContainsSubstring(" \"$@\"; }\nhere:  etcdctl compact "));
 }
@@ -77,7 +78,7 @@ TEST_CASE("WhatNobodyStartsAgainIsStartedWithItsCommand") {
   outcome.supervision.starts_at_boot = Fact::Yes();
   CHECK(StepsText(outcome).starts_with(
       "start the node with the rescued disk or copy: etcd starts automatically"));
-  outcome.kind = &node::KindOf("container");
+  outcome.host = node::testing::UsualNode("container");
   outcome.supervision.starts_at_boot = Fact::Unknown();
   CHECK(
       StepsText(outcome).starts_with("start the node with the rescued disk, then start etcd on it "
@@ -151,7 +152,7 @@ TEST_CASE("ANewMachineGetsTheStepsOfTheNodeThatTheBackupComesFrom") {
     outcome.plan->former_cluster_id = 0;
     outcome.backup.emplace();
     outcome.new_machine = true;
-    outcome.kind = &node::KindOf(kind);
+    outcome.host = node::testing::UsualNode(kind);
     if (origin != nullptr) outcome.origin = &node::KindOf(origin);
     return TextOf(NextSteps(outcome).front());
   };
@@ -188,7 +189,7 @@ TEST_CASE("WhoWantsToUndoLaterIsToldHowEtcdIsStopped") {
   };
   CHECK_THAT(said(), ContainsSubstring("apply kills it with SIGKILL"));
   CHECK_THAT(said(), ContainsSubstring("to keep undo possible, stop it first"));
-  outcome.kind = &node::KindOf("kubeadm");
+  outcome.host = node::testing::UsualNode("kubeadm");
   CHECK_THAT(
       said(),
       ContainsSubstring(
@@ -201,7 +202,7 @@ TEST_CASE("WhoSitsAtAnotherMachineIsToldTheNodesNames") {
   Outcome outcome = Applied();
   outcome.disk.emplace();
   CHECK_THAT(StepsText(outcome), ContainsSubstring("\non m2: etcd-rescue rejoin "));
-  outcome.kind = &node::KindOf("k0s");
+  outcome.host = node::testing::UsualNode("k0s");
   CHECK_THAT(StepsText(outcome), ContainsSubstring("\non m1: k0s token create ") &&
                                      ContainsSubstring("\non m2: k0s stop"));
   CHECK(!StepsText(outcome).contains("here"));

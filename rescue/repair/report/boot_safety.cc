@@ -5,7 +5,7 @@ namespace {
 
 bool LooksLikeConstellation(const BootQuestion& question) {
   if (question.header != nullptr && disk::HasStateToken(*question.header)) return true;
-  return question.layout != nullptr && question.layout->kind->checks_disk;
+  return question.layout != nullptr && question.layout->host.kind->checks_disk;
 }
 
 void AddVolumeObjections(const BootQuestion& question, std::vector<std::string>& because) {
@@ -27,11 +27,11 @@ void AddVolumeObjections(const BootQuestion& question, std::vector<std::string>&
         "boot; a rescue initializes them");
   }
   if (!question.lack_of_space.empty()) because.push_back(question.lack_of_space);
-  if (question.layout != nullptr && !question.layout->kind->checks_disk) {
+  if (question.layout != nullptr && !question.layout->host.kind->checks_disk) {
     because.push_back(fmt::format(
         "the volume has the {} directory layout instead of Constellation's, so the node would "
         "not find its data at boot",
-        question.layout->kind->name));
+        question.layout->host.kind->name));
   }
   if (question.node_state != nullptr && question.node_state->stops_boot) {
     because.push_back(question.node_state->problems.front());

@@ -3,6 +3,8 @@
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/matchers/catch_matchers_string.hpp>
 
+#include "rescue/advice/node/node_testing.h"
+
 namespace rescue::report {
 namespace {
 
@@ -45,7 +47,7 @@ struct Good {
     digest.digest = "AAAA";
     header.digests = {digest};
     header.tokens = {{0, std::string(disk::kStateTokenType), {}, true}};
-    layout.kind = &node::KindOf("constellation");
+    layout.host = node::testing::UsualNode("constellation");
     state.present = true;
     question.header = &header;
     question.basis = Basis::kVolume;
@@ -96,7 +98,7 @@ TEST_CASE("EachConditionAloneMakesItUnsafe") {
     CHECK_THAT(good.Why(), ContainsSubstring("the volume has xfs"));
   }
   SECTION("layout") {
-    good.layout.kind = &node::KindOf("kubeadm");
+    good.layout.host = node::testing::UsualNode("kubeadm");
     CHECK_THAT(good.Why(), ContainsSubstring("the kubeadm directory layout"));
   }
   SECTION("node state") {
@@ -120,7 +122,7 @@ TEST_CASE("OtherNodesRulesAreNotKnown") {
   CHECK(JudgeBoot({}).answer == Answer::kNotJudged);  // not encrypted
   Good good;
   good.header.tokens = {{0, "systemd-tpm2", {0}, std::nullopt}};
-  good.layout.kind = &node::KindOf("kubeadm");
+  good.layout.host = node::testing::UsualNode("kubeadm");
   CHECK(JudgeBoot(good.question).answer == Answer::kNotJudged);
   // Before it is opened it may still be Constellation's, and then it would be lost.
   good.question.basis = Basis::kHeader;

@@ -28,16 +28,16 @@ Steps HowToDelete(const Outcome& outcome, const etcd::PrefixUsage& largest) {
   if (prefix != largest.prefix) return {heading, {.sentence = "the prefix is " + prefix}};
   const node::Manifest* const manifest =
       outcome.node && outcome.node->layout.etcd ? &*outcome.node->layout.etcd : nullptr;
-  const node::NodeKind& kind = *outcome.kind;
+  const node::Node& host = outcome.host;
   const etcd::Findings* const found = outcome.result();
   const bool has_users = found != nullptr && found->backend && found->backend->users.are_in_force;
   // Where the node's own client has no such commands, it has no `del` either.
-  if (!kind.procedures.compacts) {
+  if (!host.kind->procedures.compacts) {
     return {heading, {.sentence = "delete the objects below " + prefix + " with kubectl"}};
   }
   const std::string client =
-      procedures::EtcdctlOn(kind, procedures::AsItListens(outcome.plan->survivor, manifest));
-  const bool lacks_user = has_users && kind.procedures.etcdctl.user.empty();
+      procedures::EtcdctlOn(host, procedures::AsItListens(outcome.plan->survivor, manifest));
+  const bool lacks_user = has_users && host.login.empty();
   return {
       heading,
       {.command = fmt::format("{} {}del --prefix {}{}", client, lacks_user ? "--user root " : "",

@@ -14,23 +14,20 @@ namespace {
 using raftlog::Member;
 
 // `rejoin` needs learners, which etcd has had since 3.4.
-Steps JoinWithoutLearners(const node::NodeKind& kind, const Member& survivor,
+Steps JoinWithoutLearners(const node::Node& host, const Member& survivor,
                           const std::vector<Member>& lost) {
-  if (!kind.procedures.others.empty()) return procedures::BringBack(survivor, lost, kind);
-  node::NodeKind by_hand;
-  by_hand.procedures = {
-      .others = {{.command = "member add NAME --peer-urls=URL", .place = StepPlace::Here()},
-                 {.sentence = "start etcd (same version) with an empty data directory and the "
-                              "settings that member add prints",
-                  .place = StepPlace::There()}}};
-  Steps steps = procedures::BringBack(survivor, lost, by_hand);
-  steps.front().command.shell.insert(0, procedures::EtcdctlOn(kind, survivor) + " ");
-  return steps;
+  if (!host.kind->procedures.others.empty()) return procedures::BringBack(survivor, lost, host);
+  const Steps templates = {
+      {.command = "{etcdctl} member add {name} --peer-urls={url}", .place = StepPlace::Here()},
+      {.sentence = "start etcd (same version) with an empty data directory and the settings that "
+                   "member add prints",
+       .place = StepPlace::There()}};
+  return procedures::BringBack(survivor, lost, host, templates);
 }
 
 Steps BringBackLost(const Outcome& outcome, const Member& survivor,
                     const std::vector<Member>& lost) {
-  const node::NodeKind& kind = *outcome.kind;
+  const node::Node& host = outcome.host;
   const unsigned version = outcome.result() != nullptr ? outcome.result()->MinorVersion() : 0;
   const bool has_learners = version == 0 || version >= 3004;
   Member advertised = outcome.plan->survivor;
@@ -41,23 +38,23 @@ Steps BringBackLost(const Outcome& outcome, const Member& survivor,
     if (!configured.empty()) advertised.client_urls = configured;
   }
   // An emptied node joins as soon as etcd serves. Resetting it then would lose quorum again.
-  const bool may_join_itself = !procedures::Rejoins(kind) && kind.procedures.unlock.empty();
+  const bool may_join_itself = !procedures::Rejoins(host) && host.kind->procedures.unlock.empty();
   Steps steps = {
       Heading(fmt::format("bring {} back{}{}", causes::NamesOf(lost, " and "),
                           Plural(lost.size(), "", ", one at a time"),
                           may_join_itself ? ", but skip a node that has joined by itself" : ""))};
-  Append(steps, has_learners ? procedures::JoinSteps(kind, advertised, lost, /*is_detailed=*/false)
-                             : JoinWithoutLearners(kind, survivor, lost));
+  Append(steps, has_learners ? procedures::JoinSteps(host, advertised, lost, /*is_detailed=*/false)
+                             : JoinWithoutLearners(host, survivor, lost));
   return steps;
 }
 
 // A new member copies the whole database, so this step comes before any joins. `revision` is the
 // highest one that may be compacted.
-Steps FreeSpaceStep(const node::NodeKind& kind, const Member& survivor,
-                    const etcd::Backend& backend, std::uint64_t revision) {
+Steps FreeSpaceStep(const node::Node& host, const Member& survivor, const etcd::Backend& backend,
+                    std::uint64_t revision) {
   constexpr std::uint64_t kLargestAdvised = 8 * kGiB;  // by etcd's documentation
   Steps steps =
-      procedures::CompactionStep(kind, survivor, {}, backend.compacted < revision ? revision : 0);
+      procedures::CompactionStep(host, survivor, {}, backend.compacted < revision ? revision : 0);
   steps.push_back(
       {.sentence = fmt::format(
            "then, if the database is still full, start etcd with --quota-backend-bytes={}",
@@ -82,20 +79,20 @@ std::string ChangeVersion(const Outcome& outcome) {
 
 // On a machine where nothing starts etcd yet. Kinds with a place of their own for it are known by that.
 Steps FirstStart(const Outcome& outcome) {
-  const node::NodeKind& kind = *outcome.kind;
-  if (const std::string other = OtherOrigin(outcome.origin, kind); !other.empty())
+  const node::Node& host = outcome.host;
+  if (const std::string other = OtherOrigin(outcome.origin, *host.kind); !other.empty())
     return {{.sentence = other}};
-  Steps steps = WithAction(Action::kStart, kind.procedures.first_start);
-  if (outcome.origin != nullptr || !kind.home.usual.empty()) return steps;
+  Steps steps = WithAction(Action::kStart, node::StepsFor(host, host.kind->procedures.first_start));
+  if (outcome.origin != nullptr || !host.kind->home.usual.empty()) return steps;
   return Prefixed(
-      fmt::format("the distribution that created the backup is unknown; for {}: ", kind.name),
+      fmt::format("the distribution that created the backup is unknown; for {}: ", host.kind->name),
       std::move(steps));
 }
 
 bool IsOfKubernetes(const Outcome& outcome) {
-  const node::NodeKind& kind = *outcome.kind;
-  return outcome.origin != nullptr || !kind.procedures.restart.empty() ||
-         !kind.procedures.manager.name.empty();
+  const node::Node& host = outcome.host;
+  return outcome.origin != nullptr || !host.kind->procedures.restart.empty() ||
+         !host.kind->procedures.manager.name.empty();
 }
 
 // Several directories may be the members of one cluster, of which only one must be recovered.
@@ -165,7 +162,7 @@ std::vector<Steps> UpToUnsafeBoot(const Outcome& outcome, std::vector<Steps> ite
     return compat::Contains(item, Action::kStart, &Step::action);
   });
   // The step before that of a node that is unlocked from outside refers to it.
-  if (start == items.end() || !outcome.kind->procedures.unlock.empty()) start = items.begin();
+  if (start == items.end() || !outcome.host.kind->procedures.unlock.empty()) start = items.begin();
   items.erase(start, items.end());
   items.push_back({{.sentence = "do not boot from this disk, and delete no other disk"}});
   items.push_back({{.sentence = "fix the cause that the warning names, then open the disk again "
@@ -194,7 +191,7 @@ std::vector<Steps> NextSteps(const Outcome& outcome) {
   std::vector<Member> lost = raftlog::SortedByName(procedures::ToBringBack(plan.removed, before));
   // The commands are spelled out for the first member, and most of them need its name.
   std::ranges::stable_partition(lost, [](const Member& member) { return !member.name.empty(); });
-  const node::NodeKind& kind = *outcome.kind;
+  const node::Node& host = outcome.host;
   std::vector<Steps> steps;
   const auto add = [&](Steps item) {
     if (!item.empty()) steps.push_back(std::move(item));
@@ -223,17 +220,17 @@ std::vector<Steps> NextSteps(const Outcome& outcome) {
   const std::string keep_off =
       fmt::format("never start {} again with the old data", causes::NamesOf(started, " or "));
   // Removed members that wait for their keys would get them too, and could form a second cluster.
-  const bool unlocks_all = is_elsewhere && !kind.procedures.unlock.empty();
+  const bool unlocks_all = is_elsewhere && !host.kind->procedures.unlock.empty();
   if (has_old_data && unlocks_all) {
     say(keep_off + ": stop those VMs now, or the next step will unlock them too");
   }
   const std::size_t start_step = steps.size();
   if (outcome.leads != true) {
     const bool is_first_start = outcome.new_machine && plan.former_cluster_id == 0;
-    add(is_elsewhere     ? procedures::StartNodeStep(kind, outcome.supervision.starts_at_boot,
+    add(is_elsewhere     ? procedures::StartNodeStep(host, outcome.supervision.starts_at_boot,
                                                      plan.survivor.name, "the rescued disk")
         : is_first_start ? FirstStart(outcome)
-                         : procedures::StartStep(kind, outcome.starts_itself, plan.survivor.name));
+                         : procedures::StartStep(host, outcome.starts_itself, plan.survivor.name));
   }
   if (!outcome.api_server.empty()) {
     // Restarting kubelet ends the back-off of etcd too, so that comes before waiting for etcd.
@@ -255,17 +252,18 @@ std::vector<Steps> NextSteps(const Outcome& outcome) {
   }
   if (IsFull(outcome)) {
     // A raised revision is compacted by etcd itself when it starts.
-    add(FreeSpaceStep(kind, survivor, is_known ? *found->backend : etcd::Backend(),
+    add(FreeSpaceStep(host, survivor, is_known ? *found->backend : etcd::Backend(),
                       plan.lists_again ? 0 : plan.revision_after));
   }
   if (has_old_data && !unlocks_all) say(keep_off);
   // A cluster of one has nobody to wait for. Whose a backup was, nobody may know.
-  if (!lost.empty() || (outcome.backup && !was_alone)) add(BringBackLost(outcome, survivor, lost));
+  const bool has_others = !lost.empty() || (outcome.backup && !was_alone);
+  add(has_others ? BringBackLost(outcome, survivor, lost) : procedures::ResumeStep(host));
   if (plan.misleads_clients) {
     say(fmt::format("restart {}, because their caches may be out of date",
                     IsOfKubernetes(outcome) ? "the API servers, controllers and kubelets"
                                             : "all programs that watch etcd"));
-    Append(steps.back(), kind.procedures.restart);
+    Append(steps.back(), node::StepsFor(host, host.kind->procedures.restart));
   }
   add(RemoveOldDatabaseStep(outcome));
   // With a disk or a copy, the operator is on neither of these nodes.

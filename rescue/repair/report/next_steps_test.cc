@@ -3,6 +3,7 @@
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/generators/catch_generators.hpp>
 
+#include "rescue/advice/node/node_testing.h"
 #include "rescue/repair/report/markdown.h"
 #include "rescue/repair/report/report.h"
 #include "rescue/repair/report/stored_steps.h"
@@ -20,7 +21,7 @@ Outcome RescuedDisk(const node::NodeKind& kind) {
     return made;
   };
   Outcome outcome;
-  outcome.kind = &kind;
+  outcome.host = node::testing::UsualNode(kind.name);
   outcome.disk.emplace();
   outcome.plan.emplace();
   outcome.plan->survivor = member(1);

@@ -86,7 +86,7 @@ struct Opened {
 // The node around the open data directory.
 struct Site {
   std::optional<node::NodeFacts> node;
-  const node::NodeKind* kind = &node::NodeKinds().back();
+  node::Node host;
   std::string server_version;  // of the etcd that the node starts; "" if it is unknown
   node::Supervision supervision;
   bool starts_itself = false;  // kubelet keeps trying to start etcd

@@ -2,6 +2,7 @@
 
 #include <ctime>
 
+#include "rescue/advice/node/node_commands.h"
 #include "rescue/common/base/json.h"
 #include "rescue/common/base/whole_file.h"
 #include "rescue/etcd/inspect/diagnosis.h"
@@ -19,12 +20,16 @@ using nlohmann::json;
 
 constexpr int kReportVersion = 1;
 
-json NodeJson(const node::NodeFacts& facts) {
-  json document = {{"layout", facts.layout.kind->name},
+json NodeJson(const node::NodeFacts& facts, const node::Node& host) {
+  json document = {{"layout", facts.layout.host.kind->name},
                    {"data_directory", facts.layout.data_directory},
                    {"manifest", facts.layout.manifest},
                    {"node_state_present", facts.node_state.present},
                    {"warnings", facts.warnings}};
+  for (const auto& [name, field] : node::FieldsOf(host)) {
+    json& entry = document["fields"].emplace_back(json{{"name", name}});
+    if (field.is_known()) entry.update({{"value", field.value}, {"source", field.source}});
+  }
   if (const auto& etcd = facts.layout.etcd) {
     document["name"] = etcd->name;
     document["image"] = etcd->image;
@@ -56,14 +61,16 @@ void DescribeNode(const Outcome& outcome, std::vector<AnswerLine>& lines) {
   if (!outcome.node) return;
   const node::NodeFacts& facts = *outcome.node;
   const auto& directory = facts.layout.data_directory;
-  Row(lines, "node", "{} layout, data directory {}{}", facts.layout.kind->name,
+  Row(lines, "node", "{} layout, data directory {}{}", facts.layout.host.kind->name,
       directory.empty() ? "." : directory,
       facts.layout.etcd && !facts.layout.etcd->name.empty()
           ? fmt::format(", member name {}", facts.layout.etcd->name)
           : "");
-  for (const node::Setting& fact : node::FactsOf(facts.layout)) {
-    Row(lines, "", "{} {}{}", fact.name, Printable(fact.value, 300),
-        fact.where.empty() ? "" : fmt::format(" ({})", Printable(fact.where, 200)));
+  for (const auto& [name, field] : node::FieldsOf(outcome.host)) {
+    Row(lines, "", "{} {}", name,
+        field.is_known()
+            ? fmt::format("{} ({})", Printable(field.value, 300), Printable(field.source, 200))
+            : "unknown");
   }
   List(lines, "warning", facts.warnings);
 }
@@ -313,11 +320,11 @@ json ToJson(const Command& command, const Outcome& outcome, const Status& status
   }
   document["stages"] = std::move(stages);
   if (outcome.disk) document["disk"] = ToJson(*outcome.disk);
-  if (outcome.node) document["node"] = NodeJson(*outcome.node);
+  if (outcome.node) document["node"] = NodeJson(*outcome.node, outcome.host);
   if (!outcome.running.empty()) {
     document["taken_over"]["process"] = outcome.running;
-    if (!outcome.kind->procedures.stop.empty()) {
-      document["taken_over"]["stop"] = outcome.kind->procedures.stop;
+    if (const node::NodeCommand stop = node::StopCommand(outcome.host); !stop.empty()) {
+      document["taken_over"]["stop"] = stop.shell;
     }
     if (outcome.leads) document["taken_over"]["leads"] = *outcome.leads;
   }

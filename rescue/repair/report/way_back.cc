@@ -32,7 +32,7 @@ bool Serves(const MemberNow& each) { return each.reach == Reach::kHasLeader; }
 Steps JoinOne(std::string heading, const WayBack& way, const Member& survivor,
               const Member& member) {
   Steps steps = {Heading(std::move(heading))};
-  Append(steps, procedures::JoinSteps(*way.kind, survivor, {member}, /*is_detailed=*/true));
+  Append(steps, procedures::JoinSteps(way.host, survivor, {member}, /*is_detailed=*/true));
   return steps;
 }
 
@@ -49,8 +49,8 @@ Steps FinishJoin(const WayBack& way, const Member& survivor, const MemberNow& ad
   Member member = added.member;
   if (member.name.empty()) member.name = added.stands_for;
   Steps steps = JoinOne(name + " was added and has not started", way, survivor, member);
-  if (!added.member.name.empty() || !way.kind->procedures.compacts) return steps;
-  Append(steps, procedures::GetEtcdctlStep(*way.kind, survivor));
+  if (!added.member.name.empty() || !way.host.kind->procedures.compacts) return steps;
+  Append(steps, procedures::GetEtcdctlStep(way.host, survivor));
   steps.push_back({.sentence = "if the member cannot be started at that address",
                    .command = fmt::format("{} member remove {}", way.etcdctl,
                                           raftlog::FormatMemberId(added.member.id)),
@@ -90,14 +90,14 @@ Steps FindNextStep(const WayBack& way) {
   const auto learners = Where(way, [](const auto& each) { return each.member.is_learner; });
   if (!learners.empty()) {
     const std::string name = causes::NameOf(learners.front());
-    if (!procedures::Rejoins(*way.kind)) {
+    if (!procedures::Rejoins(way.host)) {
       return {
           {.sentence = fmt::format(
                "wait until {} has caught up; it is then promoted to a voting member automatically",
                name),
            .action = Action::kWait}};
     }
-    Steps steps = procedures::GetEtcdctlStep(*way.kind, survivor);
+    Steps steps = procedures::GetEtcdctlStep(way.host, survivor);
     steps.push_back({.sentence = fmt::format("promote {} to a voting member", name),
                      .command = fmt::format("{} member promote {}", way.etcdctl,
                                             raftlog::FormatMemberId(learners.front().id)),

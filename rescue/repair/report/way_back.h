@@ -24,7 +24,7 @@ struct MemberNow {
 
 // Where the way back stands, seen from one of the nodes.
 struct WayBack {
-  const node::NodeKind* kind = &node::NodeKinds().back();
+  node::Node host;
   std::vector<MemberNow> members;
   // Were there before the last rescue, and have not come back. One without a URL: nobody here knows
   // who that is.

@@ -4,6 +4,7 @@
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/matchers/catch_matchers_string.hpp>
 
+#include "rescue/advice/node/node_testing.h"
 #include "rescue/advice/procedures/etcdctl_steps.h"
 
 namespace rescue::report {
@@ -22,7 +23,7 @@ raftlog::Member Numbered(unsigned number) {
 // m1 leads alone, and etcd runs.
 WayBack Rescued(std::string_view kind = "bare") {
   WayBack way;
-  way.kind = &node::KindOf(kind);
+  way.host = node::testing::UsualNode(kind);
   way.members = {{Numbered(1), true, true, {}}};
   way.missing = {Numbered(2), Numbered(3)};
   way.runs = true;
@@ -40,9 +41,11 @@ std::string Said(const WayBack& way) {
 
 TEST_CASE("TheNumberOfAPodIsInTheCommandThatStartsIt") {
   const auto start = [](std::string_view kind, std::string_view member) {
-    return TextOf(procedures::StartStep(node::KindOf(kind), false, member));
+    return TextOf(procedures::StartStep(node::testing::UsualNode(kind), false, member));
   };
-  CHECK(start("gardener", "etcd-main-12").ends_with(R"("ordinals":{"start":12}}}')"));
+  CHECK(start("gardener", "etcd-12").ends_with(R"("ordinals":{"start":12}}}')"));
+  // Its name is not that of a pod of this StatefulSet.
+  CHECK(start("gardener", "other-12").ends_with(R"("ordinals":{"start":N}}}')"));
   CHECK(start("gardener", "cp").ends_with(R"("ordinals":{"start":N}}}')"));
   // The volumes to delete are those of the lost members, never the survivor's.
   CHECK_FALSE(start("kubermatic", "etcd-1").contains("data-etcd-1"));
@@ -51,14 +54,16 @@ TEST_CASE("TheNumberOfAPodIsInTheCommandThatStartsIt") {
 TEST_CASE("StartingAndStoppingAreKnownByTheirAction") {
   for (const node::NodeKind& kind : node::NodeKinds()) {
     INFO(kind.name);
-    CHECK(procedures::StartStep(kind, false, "m1").front().action ==
+    const node::Node host = node::testing::UsualNode(kind.name);
+    CHECK(procedures::StartStep(host, false, "m1").back().action ==
           (kind.name == "talos" ? Action::kWait : Action::kStart));
-    CHECK(procedures::StartStep(kind, true, "m1").front().action == Action::kWait);
-    CHECK(procedures::StopStep(kind).front().action == Action::kStop);
-    CHECK(procedures::RestartStep(kind).front().action == Action::kRestart);
+    CHECK(procedures::StartStep(host, true, "m1").front().action == Action::kWait);
+    CHECK(procedures::StopStep(host).back().action == Action::kStop);
+    CHECK(procedures::RestartStep(host).back().action == Action::kRestart);
   }
-  CHECK(TextOf(procedures::StopStep(node::KindOf("debian"))) == "stop etcd: systemctl stop etcd");
-  CHECK(procedures::StopStep(node::KindOf("talos")).front().command.empty());
+  CHECK(TextOf(procedures::StopStep(node::testing::UsualNode("debian"))) ==
+        "stop etcd: systemctl stop etcd");
+  CHECK(procedures::StopStep(node::testing::UsualNode("talos")).front().command.empty());
 }
 
 TEST_CASE("EveryStateHasItsOneNextCommandUntilThreeVote") {
@@ -159,10 +164,10 @@ TEST_CASE("AFullDatabaseIsCompactedAndThenDefragmentedOnEveryMember") {
   raftlog::Member other = Numbered(2);
   self.client_urls = {"http://10.0.0.1:2379"};
   other.client_urls = {"http://10.0.0.2:2379"};
-  const node::NodeKind& kind = procedures::WithUser(
-      node::KindOf("bare"), {.are_in_force = true, .administrators = {"root"}});
+  const node::Node host = procedures::WithUser(node::testing::UsualNode("bare"),
+                                               {.are_in_force = true, .administrators = {"root"}});
   CHECK(
-      TextOf(procedures::CompactionStep(kind, self, {other}, 81)) ==
+      TextOf(procedures::CompactionStep(host, self, {other}, 81)) ==
       "free space in the database, so that etcd accepts writes again:\n"
       "here:  etcdctl() { command etcdctl --endpoints=http://10.0.0.1:2379 --user root \"$@\"; }\n"
       "here:  etcdctl compact --physical 81 --command-timeout=10m\n"
@@ -171,7 +176,7 @@ TEST_CASE("AFullDatabaseIsCompactedAndThenDefragmentedOnEveryMember") {
       "--command-timeout=10m\n"
       "here:  etcdctl alarm disarm");
   other.client_urls = self.client_urls;
-  CHECK(TextOf(procedures::CompactionStep(kind, self, {other}, 81))
+  CHECK(TextOf(procedures::CompactionStep(host, self, {other}, 81))
             .contains("\non m2: run the same defrag\n"));
 }
 
@@ -181,7 +186,7 @@ TEST_CASE("DefragNamesItsEndpointsInTheWayThatEachEtcdctlAccepts") {
     raftlog::Member other = Numbered(2);
     self.client_urls = {own_url};
     other.client_urls = {"http://127.0.0.1:2379", "http://10.0.0.2:2379"};
-    return TextOf(procedures::CompactionStep(node::KindOf(kind), self, {other}, 0));
+    return TextOf(procedures::CompactionStep(node::testing::UsualNode(kind), self, {other}, 0));
   };
   CHECK_THAT(defrag("k3s", "http://10.0.0.1:2379"),
              ContainsSubstring("defrag --endpoints=127.0.0.1:2379,http://10.0.0.2:2379 "));
@@ -217,7 +222,12 @@ TEST_CASE("NoKindOfNodeRunsWhatAMemberIsCalled") {
   for (const node::NodeKind& row : node::NodeKinds()) {
     INFO(row.name);
     WayBack way = Rescued(row.name);
-    way.kind = &node::WithPath(row, row.data_directory, "/srv/$(pwned) x");
+    for (node::NodeField* const field :
+         {&way.host.unit, &way.host.container, &way.host.manifest, &way.host.home,
+          &way.host.data_directory, &way.host.name_space, &way.host.stateful_set,
+          &way.host.cluster}) {
+      *field = {"/srv/$(pwned) x", "the test"};
+    }
     for (raftlog::Member* member :
          {&way.members.front().member, &way.missing.front(), &way.missing.back()}) {
       member->name = "--$(pwned) it's `pwned`";
@@ -232,9 +242,9 @@ TEST_CASE("NoKindOfNodeRunsWhatAMemberIsCalled") {
       CHECK_FALSE(step.contains(" --$"));
     };
     check(TextOf(NextStep(way)));
-    check("\n" + procedures::HoldBack(*way.kind, way.missing));
-    check("\n" + TextOf(procedures::StartStep(*way.kind, false, "")));
-    check("\n" + TextOf(procedures::CompactionStep(*way.kind, way.members.front().member,
+    check("\n" + procedures::HoldBack(way.host, way.missing).shell);
+    check("\n" + TextOf(procedures::StartStep(way.host, false, "")));
+    check("\n" + TextOf(procedures::CompactionStep(way.host, way.members.front().member,
                                                    way.missing, 81)));
     way.members.push_back({way.missing.front(), false, false, causes::Reach::kDown});
     check(TextOf(NextStep(way)));

@@ -35,7 +35,7 @@ std::int64_t LastWritten(const FileView& volume, const std::string& directory) {
 std::string NameOf(const RealFileSystem& volume, const FileView& linked,
                    const node::Layout& layout) {
   if (layout.etcd && !layout.etcd->name.empty()) return layout.etcd->name;
-  const auto host = node::NodeFiles(linked, *layout.kind).Text("/etc/hostname");
+  const auto host = node::NodeFiles(linked, *layout.host.kind).Text("/etc/hostname");
   if (host && !host->empty()) return host->substr(0, host->find('\n'));
   const auto data = volume.OpenBelow(layout.data_directory);
   if (!data) return {};
@@ -50,7 +50,8 @@ std::string Describe(const RealFileSystem& volume, const FileView& linked,
                      const node::Layout& layout) {
   const std::string name = NameOf(volume, linked, layout);
   std::string text = fmt::format(
-      "etcd{}{} ({}) in {}", name.empty() ? "" : " of ", Printable(name, 40), layout.kind->name,
+      "etcd{}{} ({}) in {}", name.empty() ? "" : " of ", Printable(name, 40),
+      layout.host.kind->name,
       layout.data_directory.empty() ? "the root directory" : Printable(layout.data_directory));
   const std::int64_t last = LastWritten(linked, layout.data_directory);
   return last == 0 ? text : text + ", last written " + FormatTime(last);

@@ -370,7 +370,7 @@ Status Disk::SwitchTo(const Request& request) {
 Status Disk::AskItsNode() {
   const node::Layout alone = target_.node->layout;
   const bool is_known =
-      alone.etcd || !alone.kind->signs.front().empty() || !alone.kind->places.empty();
+      alone.etcd || !alone.host.kind->signs.front().empty() || !alone.host.kind->places.empty();
   if (is_known) return {};
   // Both may lie on one disk, which is opened by one at a time.
   RETURN_IF_ERROR(CloseVolume());

@@ -389,7 +389,7 @@ void FromElsewhere::TakeRestored(const datadir::Target& target, const etcd::Find
   backup::ExplainRestored(*result.restored, restore_, *result.plan);
   if (result.plan->removed.empty()) result.plan->removed = OthersIn(restored, *result.plan);
   result.origin = OriginOf(node);
-  if (const std::string other = report::OtherOrigin(result.origin, *target.places.kind);
+  if (const std::string other = report::OtherOrigin(result.origin, *target.places.host.kind);
       !other.empty()) {
     result.plan->warnings.push_back(other);
   }

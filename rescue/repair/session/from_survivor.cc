@@ -39,7 +39,7 @@ etcd::PlanOptions CompleteOptions(const Context& context, const datadir::Target&
                                   const etcd::Findings& findings) {
   etcd::PlanOptions options = context.request.change.options;
   options.bump_basis = FindBumpBasis(target);
-  options.keys_read_first = target.places.kind->keys_read_first;
+  options.keys_read_first = target.places.host.kind->keys_read_first;
   // Without a log, only the node's manifest can tell which of the members this one was.
   const bool asks_node = options.strategy == etcd::Strategy::kRestore && !findings.log;
   if (asks_node) TakeFromNode(target, options);
@@ -310,7 +310,7 @@ void TakeFromNode(const datadir::Target& target, etcd::PlanOptions& options) {
 namespace {
 
 Status RemoveTombstone(const datadir::Target& target, etcd::Plan& plan) {
-  const std::string name(target.places.kind->tombstone);
+  const std::string name(target.places.host.kind->tombstone);
   if (name.empty()) return {};
   ASSIGN_OR_RETURN(const bool there, Exists(*target.data, name));
   if (!there) return {};
@@ -318,13 +318,13 @@ Status RemoveTombstone(const datadir::Target& target, etcd::Plan& plan) {
   plan.warnings.push_back(
       fmt::format("the file {} will be removed, because it makes {} discard this data directory at "
                   "startup; the file was created when the member left its cluster",
-                  name, target.places.kind->name));
+                  name, target.places.host.kind->name));
   return {};
 }
 
 Status WriteName(const datadir::Target& target, etcd::Plan& plan) {
   constexpr std::size_t kLongest = 4 * kKiB;
-  const std::string path(target.places.kind->name_file);
+  const std::string path(target.places.host.kind->name_file);
   const std::string& name = plan.survivor.name;
   if (path.empty() || name.empty() || plan.edits.empty()) return {};
   const auto former = ReadWhole(*target.data, path, kLongest);

@@ -31,7 +31,7 @@ const node::NodeKind* KindByName(const FoundDisk& data) {
 std::optional<node::Layout> LookBeside(const FoundDisk& data, const node::Layout& layout) {
   if (const node::NodeKind* const kind = KindByName(data); kind != nullptr) {
     node::Layout known = layout;
-    known.kind = kind;
+    known.host = node::NodeOfKind(*kind);
     return known;
   }
   auto disks = disk::FindDisks();

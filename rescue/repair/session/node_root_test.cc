@@ -11,7 +11,7 @@ TEST_CASE("AVolumeThatIsCalledEtcdIsOfTalos") {
   disk.partition = "ETCD";
   const auto layout = LookBeside(disk, node::Layout());
   REQUIRE(layout);
-  CHECK(layout->kind->name == "talos");
+  CHECK(layout->host.kind->name == "talos");
 }
 
 }  // namespace

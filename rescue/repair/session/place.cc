@@ -47,11 +47,13 @@ report::Site Place::Describe(const etcd::Plan* plan) const {
                        : target_.name;
   site.journal_path = target_.journal.display_path;
   site.log_path = target_.places.log_path;
-  site.kind = target_.places.kind;
+  site.host = target_.places.host;
+  // An emptied volume had no member list.
+  if (plan != nullptr) node::TakePeerUrls(site.host, plan->survivor.peer_urls);
   site.node = target_.node;
   site.supervision = target_.supervision();
   site.other_directories = target_.other_directories;
-  if (!site.other_directories.empty() || site.kind->supervisor == node::Supervisor::kContainer) {
+  if (!site.other_directories.empty() || site.host.supervisor() == node::Supervisor::kContainer) {
     site.local_cluster = FindLocalCluster();
     DropOwnCluster(target_, plan, site);
   }

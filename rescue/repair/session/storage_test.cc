@@ -11,6 +11,7 @@
 #include <filesystem>
 
 #include "rescue/advice/node/manifest_fixture.h"
+#include "rescue/advice/procedures/steps.h"
 #include "rescue/common/edit/edit.h"
 #include "rescue/etcd/backup/keyspace_writer.h"
 #include "rescue/repair/session/pipeline.h"
@@ -270,7 +271,7 @@ TEST_CASE("ClusterApiIsToldWhichClusterToLeaveAlone") {
   fs::remove_all(node.Path("kubernetes"));
   fs::create_directories(node.Path("var/lib/etcddisk"));
   fs::rename(node.Path("var/lib/etcd"), node.Path("var/lib/etcddisk/etcd"));
-  CHECK(node.Open()->places.kind->procedures.hold_back.contains("-n NAMESPACE patch"));
+  CHECK(procedures::HoldBack(node.Open()->places.host, {}).shell.contains("-n NAMESPACE patch"));
   auto writer =
       backup::KeyspaceWriter::Open(*node.volume, "var/lib/etcddisk/etcd/member/snap/db").value();
   const backup::Event kubelet = {
@@ -284,8 +285,8 @@ TEST_CASE("ClusterApiIsToldWhichClusterToLeaveAlone") {
   REQUIRE(writer.Apply(kubelet));
   REQUIRE(writer.Finish());
   const std::string_view command = "kubectl -n prod patch clusters.cluster.x-k8s.io shop --type";
-  CHECK(node.Open()->places.kind->procedures.hold_back.starts_with(command));
-  CHECK(TextOf(node.Open()->places.kind->procedures.others).contains(command));
+  CHECK(procedures::HoldBack(node.Open()->places.host, {}).shell.starts_with(command));
+  CHECK(TextOf(procedures::BringBack({}, {}, node.Open()->places.host)).contains(command));
 }
 
 TEST_CASE("TheLogIsFoundAnywhereOnTheVolume") {

@@ -1,5 +1,6 @@
 #include "rescue/repair/session/warnings.h"
 
+#include "rescue/advice/node/node_commands.h"
 #include "rescue/repair/observe/certificate_checks.h"
 
 namespace rescue::session {
@@ -11,12 +12,12 @@ std::string UnfinishedMigration(const datadir::Target& target, const etcd::Findi
   // A server that has joined others may still have the SQLite file of its earlier life.
   const auto& backend = findings->backend;
   if (backend && (backend->members.size() > 1 || !backend->removed.empty())) return {};
-  const node::NodeKind& kind = *target.places.kind;
+  const node::Node& host = target.places.host;
   return fmt::format(
       "{} still exists and has all the data: the migration from SQLite to etcd did not finish ({} "
       "renames that file after a complete migration). To try again: {}; move {} away; {}",
-      target.node->layout.sqlite, kind.name, kind.procedures.stop, target.name,
-      kind.procedures.start);
+      target.node->layout.sqlite, host.kind->name, node::StopCommand(host).InProse(), target.name,
+      node::HowToStart(host).command.shell);
 }
 
 // A snapshotter resumes its watch at the last revision that it has saved. Only a compaction makes it
@@ -39,7 +40,7 @@ Prose WarnAboutSnapshotter(const Planned& planned) {
 Prose SuggestComparingWithStore(const datadir::Target& target, const Planned& planned) {
   const etcd::Plan& plan = *planned.plan;
   const bool may_lag = !plan.removed.empty() || !plan.loss.none();
-  if (target.places.kind->name != "gardener" || planned.backup || !may_lag) return {};
+  if (target.places.host.kind->name != "gardener" || planned.backup || !may_lag) return {};
   return Offer(
       "Gardener's backups may be newer than this member, so compare them first[: {} "
       "<--from> STORE]",

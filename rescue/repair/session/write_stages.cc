@@ -35,7 +35,7 @@ bool NeedsPageCheck(const Request& request, const Applied& applied) {
 void PublishSiteAfter(const Instance& instance, const Verified& verified) {
   report::Site site = instance.place.Describe(&*verified.plan);
   if (const etcd::Findings* const data = verified.result(); data != nullptr && data->backend) {
-    site.kind = &procedures::WithUser(*site.kind, data->backend->users);
+    site.host = procedures::WithUser(site.host, data->backend->users);
   }
   instance.context.Publish(instance.place.facts());
   instance.context.Publish(site);

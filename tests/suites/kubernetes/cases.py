@@ -194,21 +194,29 @@ def three_members_of_gardener(bench):
         seed.lose(each)
 
     data = seed.node.volume(name) + "/new.etcd"
-    seed.type(re.search("stop etcd: (.*?);", seed.node.type("etcd-rescue plan %s 2>&1 || true" % data))[1])
-    seed.type(re.search("^first +(.*)", seed.node.type("etcd-rescue plan " + data), re.MULTILINE)[1])
-    # It says of which name N is the number.
+    # The peer URLs are addresses, so nothing on the volume names the StatefulSet.
+    values = {}
+
+    def filled_in(command):
+        return re.sub("|".join(values), lambda word: values[word[0]], command)
+
+    refusal = seed.node.type("etcd-rescue plan %s 2>&1 || true" % data)
+    stop, lookup = re.search(r"stop etcd: (.*?) \(find NAMESPACE and STATEFULSET: (.*?)\);", refusal).groups()
+    values["NAMESPACE"], values["STATEFULSET"] = seed.node.type(lookup).splitlines()[1].split()[:2]
+    seed.type(filled_in(stop))
+    seed.type(filled_in(re.search("^first +(.*)", seed.node.type("etcd-rescue plan " + data), re.MULTILINE)[1]))
     applied = seed.node.type_and_confirm("etcd-rescue apply " + data)
-    start, delete, grow, release = re.findall("^ +(?:for each lost member: )?(kubectl .*)", applied,
-                                              re.MULTILINE)
+    values["TEMPLATE"] = seed.node.type(filled_in(re.search("find TEMPLATE: (.*)", applied)[1])).strip()
+    start, delete, grow, release = map(filled_in, re.findall(
+        "^ +(?:delete the volumes of the lost members: )?(kubectl .*)", applied, re.MULTILINE))
 
     def run(pod):
         pod.type("etcd-pod %s2379 > pod.log 2>&1 &" % gardener.URLS[name])
 
-    seed.type(start.replace("N", name[-1]), run)
+    seed.type(start, run)
     wait_until("the survivor", lambda: is_written(seed.pods[name]))
     written = check_written(seed.pods.values(), writers)
-    for each in lost:
-        seed.type(delete.partition(",")[0].replace("N", each[-1]))
+    seed.type(delete)
     seed.type(grow, run)
     wait_until("three members", lambda: [member["learner"] for member in seed.pods[name].client().members()[1]] == [False] * 3, 240)
     seed.type(release)

@@ -1,0 +1,89 @@
+#include "rescue/repair/datadir/node_for_data.h"
+
+#include "rescue/advice/node/address.h"
+#include "rescue/advice/node/installed.h"
+#include "rescue/common/base/linked_files.h"
+#include "rescue/etcd/backup/restore_builder.h"
+#include "rescue/etcd/inspect/findings.h"
+#include "rescue/etcd/kubernetes/object.h"
+
+namespace rescue::datadir {
+namespace {
+
+// Cluster API writes into each Node which Cluster it belongs to.
+void TakeClusterObject(const FileView& data, node::Node& host) {
+  const auto backend = data.Open(etcd::kBackendPath);
+  if (!backend) return;
+  const auto node = kubernetes::DecodeObject(AsBytes(backup::NewestNode(**backend)));
+  const auto annotation = [&](std::string_view name) -> node::NodeField {
+    const nlohmann::json::json_pointer place(
+        fmt::format("/metadata/annotations/cluster.x-k8s.io~1cluster-{}", name));
+    if (!node || !node->contains(place) || !node->at(place).is_string()) return {};
+    return {node->at(place).get<std::string>(), "the annotations of a Node"};
+  };
+  host.name_space = annotation("namespace");
+  host.cluster = annotation("name");
+}
+
+// Newer versions of Bitnami's chart leave no sign of their own on the volume.
+void RecognizeChart(const node::Layout& layout, const std::vector<std::string>& urls,
+                    node::Node& host) {
+  const node::NodeKind& chart = node::KindOf("bitnami");
+  const bool has_its_path = layout.data_directory.starts_with("bitnami/etcd/");
+  const bool has_its_service = std::ranges::any_of(urls, [&](const std::string& url) {
+    const auto address = node::ParseSetAddress(node::HostOfUrl(url));
+    return address && address->service.ends_with(chart.service_suffix);
+  });
+  if (!has_its_service || (!has_its_path && !host.kind->name.starts_with("statefulset"))) return;
+  // Other charts call their service the same, but keep their data at the top of the volume.
+  if (!host.claim_template.is_known() && LastName(layout.data_directory) == "data") {
+    host.claim_template = node::NodeOfKind(chart).claim_template;
+  }
+  host.kind = &chart;
+}
+
+void TakeMembers(const node::Layout& layout, const FileView& data, node::Node& host) {
+  std::vector<std::string> urls;
+  if (layout.etcd) urls = layout.etcd->initial_advertise_peer_urls;
+  if (const auto backend = etcd::ReadBackend(data, etcd::kBackendPath)) {
+    for (const raftlog::Member& member : backend->members) {
+      std::ranges::copy(member.peer_urls, std::back_inserter(urls));
+    }
+    // A single member may be what a rescue has left of more.
+    if (backend->members.size() > 1) {
+      host.replicas = {std::to_string(backend->members.size()), "the member list"};
+    }
+  }
+  RecognizeChart(layout, urls, host);
+  node::TakePeerUrls(host, urls);
+}
+
+}  // namespace
+
+node::Node NodeForData(const node::Layout& layout, const FileView& data) {
+  node::Node host = layout.host;
+  const node::NodeKind& kind = *host.kind;
+  if (kind.procedures.has_cluster_object) TakeClusterObject(data, host);
+  if (kind.supervisor == node::Supervisor::kStatefulSet || !kind.clusters_by_port.empty() ||
+      layout.data_directory.starts_with("bitnami/etcd/")) {
+    TakeMembers(layout, data, host);
+  }
+  return host;
+}
+
+node::Node NodeOnMachine(const node::Layout& layout, node::Node host) {
+  if (layout.is_mounted) return host;
+  const auto root = MachineFiles();
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing changes the environment
+  const char* const variable = std::getenv("PATH");
+  const std::string_view path = variable == nullptr ? "" : variable;
+  host.installed = node::FindInstalledPrograms(*root, layout, path);
+  // The other StatefulSets have a controller, whose own procedure comes first.
+  const std::string_view kind = host.kind->name;
+  if (layout.pod && (kind == "bitnami" || kind.starts_with("statefulset"))) {
+    host.kubelet = node::FindKubelet(*root, layout, path);
+  }
+  return host;
+}
+
+}  // namespace rescue::datadir
