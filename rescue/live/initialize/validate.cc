@@ -65,6 +65,8 @@ DirectoryVerdict TranslateDiagnosis(const observe::Observed& observed) {
   for (const auto& [code, state] : kStatesOfCauses) {
     const auto cause = std::ranges::find(causes, code, &causes::Cause::code);
     if (cause == causes.end()) continue;
+    // A restore gives an empty directory to etcd's user.
+    if (state == DirectoryState::kUnknown && data.state == causes::DataState::kEmpty) continue;
     verdict.cause = code;
     verdict.reason = cause->evidence.empty() ? cause->summary : cause->evidence;
     verdict.state = state;
