@@ -10,6 +10,8 @@ from lab import write_file
 from node_scenes import zero_leaf
 from scene import scene
 
+SURVIVOR = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../fixtures/survivors/3516-leader.tar.xz")
+
 
 def diagnosis_of(lab, *arguments):
     print(lab.rescue.run("diagnose", *arguments).stdout)
@@ -85,6 +87,22 @@ def data_lies_elsewhere(lab):
     subprocess.run(["mount", "-t", "tmpfs", "etcd", "/var/lib/etcd"], check=True)
     done = lab.rescue.run("diagnose", "/var/lib/etcd", "--expect", "no-data")
     check(done.status == 0 and "/var/lib/etcd.old" in done.stdout, done.describe())
+
+
+@scene(only=lambda version: version == versions.newest_up_to("3.6"))
+def neighbors_of_a_running_member(lab):
+    member, = lab.start(1)
+    member.stop()
+    shutil.rmtree(member.data)
+    member.restart()
+    other = os.path.join(member.root, "shop")
+    os.mkdir(other)
+    subprocess.run(["tar", "-xf", SURVIVOR, "-C", other, "--strip-components=1"], check=True)
+    first = diagnosis_of(lab)["diagnosis"]["causes"][0]
+    check(first["code"] == "healthy" and f"another cluster is in {other}" in str(first["evidence"]), str(first))
+
+    done = lab.rescue.run("diagnose", member.root, "--expect", "stopped", "--json")
+    check(done.status == 1 and "it is running" in done.json()["error"]["message"], done.describe())
 
 
 @scene(only=lambda version: version == versions.newest_up_to("3.6"))
