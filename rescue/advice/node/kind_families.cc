@@ -101,7 +101,7 @@ NodeKind PodFamily() {
            .renew = {At("on each control plane node", Command("kubeadm certs renew all"))},
            .has_kubeadm_certificates = true,
            .etcdctl = {.exec = "crictl exec",
-                       .program = "$(crictl ps -q --name '^etcd$') etcdctl",
+                       .program = "$(crictl ps -q --name '^{usual_container}$') etcdctl",
                        .endpoint = "https://127.0.0.1:2379",
                        .tls = "--cacert=/etc/kubernetes/pki/etcd/ca.crt "
                               "--cert=/etc/kubernetes/pki/etcd/server.crt "

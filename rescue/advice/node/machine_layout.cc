@@ -103,6 +103,7 @@ Layout LayoutOnMachine(const FileView& root, std::string_view data_directory,
     }
     break;
   }
+  layout.host.has_other_etcds = !layout.others.empty();
   layout.pod = PodOfDirectory(root, path);
   if (layout.pod) {
     if (layout.host.kind->data_directory.empty()) layout.host.kind = &KindOf("statefulset-volume");

@@ -300,6 +300,7 @@ ParsedManifest FromPod(const YAML::Node& pod, std::string_view path, ManifestFor
   words.insert(words.end(), arguments.begin(), arguments.end());
   for (std::string& word : words) word = ExpandVariables(word, variables);
   Manifest manifest = ManifestOf(words, variables, path);
+  manifest.container = Text(Field(container, "name"));
   manifest.image = Text(Field(container, "image"));
   manifest.version = VersionOf(manifest.image);
   manifest.program.clear();

@@ -43,12 +43,13 @@ struct LineFault {
 // Flags win over ETCD_* variables, the last occurrence of a flag over earlier ones, as in etcd
 // (server/etcdmain/config.go parse, pkg/flags SetFlagsFromEnv). Empty means: not given.
 struct Manifest {
-  std::string name;      // --name
-  std::string data_dir;  // --data-dir, a path inside the container
-  std::string wal_dir;   // --wal-dir, a path inside the container
-  std::string image;     // the container's image
-  std::string version;   // "3.5.16" from a tag such as "3.5.16-0" or from the program; else empty
-  std::string program;   // etcd's path in the command; empty in a pod
+  std::string name;       // --name
+  std::string data_dir;   // --data-dir, a path inside the container
+  std::string wal_dir;    // --wal-dir, a path inside the container
+  std::string container;  // its name in a pod
+  std::string image;      // the container's image
+  std::string version;    // "3.5.16" from a tag such as "3.5.16-0" or from the program; else empty
+  std::string program;    // etcd's path in the command; empty in a pod
   std::vector<std::string> initial_advertise_peer_urls;
   std::vector<std::string> initial_cluster;  // entries of the form NAME=PEER-URL
   std::vector<std::string> listen_peer_urls;

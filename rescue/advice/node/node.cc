@@ -83,7 +83,10 @@ Node NodeOfKind(const NodeKind& kind) {
   Node node = {.kind = &kind};
   node.unit = {std::string(kind.unit), if_fixed};
   node.manifest = {std::string(kind.manifest), if_fixed};
-  if (IsStaticPod(kind)) node.manifest_directory = {ParentPath(kind.manifest), if_fixed};
+  if (IsStaticPod(kind)) {
+    node.manifest_directory = {ParentPath(kind.manifest), if_fixed};
+    node.pod_container = {"etcd", if_fixed};
+  }
   node.claim_template = {std::string(kind.claim_template), by_kind};
   node.home.value = kind.home.usual;
   node.settings.value = kind.home.settings;
@@ -121,6 +124,7 @@ void TakeSettings(Node& node, const Manifest& etcd, const Variables& files) {
   if (!etcd.version.empty()) {
     node.version = {etcd.version, etcd.image.empty() ? etcd.program : "the tag of the image"};
   }
+  if (!etcd.container.empty()) node.pod_container = {etcd.container, node.manifest.source};
   TakePeerUrls(node, etcd.initial_advertise_peer_urls);
 
   if (node.clients && etcd.listen_client_urls.empty() && !etcd.tls.contains("cert-file")) return;

@@ -46,6 +46,7 @@ NodeField ServiceOf(const NodeField& unit) { return {LastName(unit.value), unit.
 
 void AddManifestWords(const Node& node, Words& words) {
   words["manifest"] = KnownWord(node.manifest);
+  words["usual_container"] = ValueWord(node.pod_container.value);
   words["usual_manifest_directory"] = ValueWord(node.manifest_directory.value);
   if (!node.manifest.is_known()) return;
   const std::string name = LastName(node.manifest.value);
@@ -256,14 +257,15 @@ StartAdvice HowToStart(const Node& node, std::string_view member_name) {
 
 NodeCommand RestartCommand(const Node& node) {
   const bool is_pod = IsStaticPod(*node.kind);
-  if (is_pod && (HasCrictl(node) || !node.kind->procedures.etcdctl.needs_crictl)) {
-    return {"crictl stop $(crictl ps -q --name '^etcd$')"};
+  if (is_pod && node.pod_container.is_known() && !node.has_other_etcds &&
+      (HasCrictl(node) || !node.kind->procedures.etcdctl.needs_crictl)) {
+    return CommandFor(node, "crictl stop $(crictl ps -q --name '^{usual_container}$')");
   }
   // Other ways to stop and start etcd are advice, or affect all members at once.
   NodeCommand stop = is_pod || !node.unit.value.empty() ? StopCommand(node) : NodeCommand();
   const NodeCommand start = HowToStart(node).command;
   if (stop.empty() || start.empty()) return {};
-  // Without crictl, kubelet has to be shown that the pod is gone.
+  // Otherwise kubelet has to be shown that the pod is gone.
   return {fmt::format("{}; {}{}", stop.shell, is_pod ? "sleep 30; " : "", start.shell),
           std::move(stop.lookups)};
 }

@@ -76,6 +76,24 @@ TEST_CASE("NoStepMovesAManifestThatWasNotFound") {
   CHECK(HowToStart(machine.Find().host).command.shell == start);
 }
 
+TEST_CASE("ARestartStopsOnlyThisEtcdsContainer") {
+  const testing::Volume machine;
+  const auto add = [&](const std::string& name, int port) {
+    machine.Add(fmt::format("etc/kubernetes/manifests/{}.yaml", name),
+                fmt::format("kind: Pod\nspec:\n  containers:\n  - name: kv\n    command: [etcd, "
+                            "--data-dir=/srv/{}, --listen-peer-urls=http://0.0.0.0:{}]\n",
+                            name, port));
+    machine.AddMember("srv/" + name);
+  };
+  const auto restart = [&] {
+    return RestartCommand(LayoutOnMachine(*machine.View(), "/srv/etcd").host).shell;
+  };
+  add("etcd", 2380);
+  CHECK(restart() == "crictl stop $(crictl ps -q --name '^kv$')");
+  add("etcd-events", 2382);
+  CHECK(restart().starts_with("mv /etc/kubernetes/manifests/etcd.yaml /root/; sleep 30; mv "));
+}
+
 TEST_CASE("AUnitIsStoppedOnlyByANameThatWasSeen") {
   const testing::Volume machine;
   machine.AddMember("var/lib/rancher/k3s/server/db/etcd");

@@ -19,8 +19,9 @@ inline Node UsualNode(std::string_view kind) {
     node.replicas.value = "3";
   }
   for (NodeField* const field :
-       {&node.unit, &node.manifest, &node.manifest_directory, &node.home, &node.data_directory,
-        &node.runtime, &node.container, &node.name_space, &node.stateful_set, &node.replicas}) {
+       {&node.unit, &node.manifest, &node.manifest_directory, &node.pod_container, &node.home,
+        &node.data_directory, &node.runtime, &node.container, &node.name_space, &node.stateful_set,
+        &node.replicas}) {
     field->source = "the test";
   }
   return node;

@@ -143,6 +143,7 @@ void FollowConfigFile(const NodeFiles& files, Said& said) {
   for (const std::string& note : std::exchange(config->notes, {})) {
     said.warnings.push_back(fmt::format("{}: {}", shown, note));
   }
+  config->container = manifest.container;
   config->image = manifest.image;
   config->version = manifest.version;
   config->program = manifest.program;

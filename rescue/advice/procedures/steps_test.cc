@@ -62,7 +62,10 @@ std::vector<std::string> DefaultsOf(const node::NodeKind& kind) {
   if (!kind.data_directory.empty()) defaults.push_back(fmt::format("mv {} ", kind.data_directory));
   if (!kind.home.usual.empty()) defaults.push_back(fmt::format("mv {}/", kind.home.usual));
   if (kind.has_fixed_names) return defaults;
-  if (node::IsStaticPod(kind)) defaults.push_back(LastName(kind.manifest));
+  if (node::IsStaticPod(kind)) {
+    defaults.insert(defaults.end(),
+                    {LastName(kind.manifest), "stop $(crictl ps -q --name '^etcd$')"});
+  }
   if (kind.unit.empty()) return defaults;
   const std::string unit = LastName(kind.unit);
   defaults.insert(defaults.end(), {"systemctl stop " + unit, "systemctl restart " + unit,
@@ -78,6 +81,7 @@ node::Node UnusualNode(const node::NodeKind& kind) {
   host.settings = read("/odd/settings.yaml");
   host.manifest = read("/odd/pods/store.json");
   host.manifest_directory = read("/odd/pods");
+  host.pod_container = read("odd-container");
   host.data_directory = read("/odd/data");
   host.runtime = read("podman");
   host.container = read("odd-container");
