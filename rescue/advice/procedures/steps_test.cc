@@ -130,7 +130,8 @@ TEST_CASE("NoStepOfANodeWithUnusualNamesHasADefault") {
 TEST_CASE("AnUnknownFieldIsAPlaceholderThatAnEarlierStepShows") {
   for (const node::NodeKind& kind : node::NodeKinds()) {
     const std::vector<std::string> defaults = DefaultsOf(kind);
-    for (const auto& [name, steps] : AllSteps(node::NodeOfKind(kind), "odd-set")) {
+    const NamedSteps parts = AllSteps(node::NodeOfKind(kind), "odd-set");
+    for (const auto& [name, steps] : parts) {
       INFO(kind.name << ", " << name << ":\n" << TextOf(steps));
       std::string shown;
       for (const Step& step : steps) {
