@@ -100,7 +100,7 @@ void FollowInstalledPrograms(const Node& node, const InstalledPrograms& installe
   if (!is_on_host) return;
   if (installed.etcdctl.empty()) {
     if (row.no_etcdctl.empty()) etcdctl.install = kInstallEtcdctl;
-  } else if (installed.etcdctl.contains('/')) {
+  } else if (!ParentPath(installed.etcdctl).empty()) {  // it is outside PATH
     etcdctl.uses_member_url = etcdctl.uses_member_url || etcdctl.program.empty();
     etcdctl.program = installed.etcdctl;
   }
