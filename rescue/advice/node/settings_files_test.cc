@@ -21,6 +21,14 @@ Said ReadNodeWith(std::string_view kind, const NodeTexts& texts) {
   return ReadEtcd(NodeFiles(*view, KindOf(kind), ""), NodeOfKind(KindOf(kind)));
 }
 
+TEST_CASE("AUnitThatQuadletHasGeneratedHasNoFault") {
+  const Said said = ReadNodeWith(
+      "service", {{kEtcdUnitPath,
+                   "[X-Container]\nImage=etcd:v3.5.9\nExec=etcd --data-dir=/d\n"
+                   "[Service]\nExecStart=/usr/bin/podman run etcd:v3.5.9 etcd --data-dir=/d\n"}});
+  CHECK(said.faults.empty());
+}
+
 TEST_CASE("AFaultHasItsFileAndItsLine") {
   const auto with_config = [](const std::string& text) {
     return NodeTexts{{kEtcdUnitPath, kUnitWithConfig}, {"etc/e.yml", text}};

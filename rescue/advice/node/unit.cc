@@ -67,9 +67,9 @@ class Reader {
     const auto text = ReadSettingsText(files_, path, unit_.faults);
     for (const UnitLine& line : SplitUnit(text.value_or(""))) {
       std::string reason = FindFaultInUnit(line, is_drop_in);
-      const bool had_command = !start_.empty();
       if (TakeLine(line.text) == "ExecStart") {
-        if (!had_command || start_.empty()) {
+        const bool had_command = std::exchange(has_command_, !start_.empty());
+        if (!had_command || !has_command_) {
           second_command_.reset();
         } else if (!second_command_) {
           second_command_ = {ShownPath(files_, path), line.number,
@@ -203,6 +203,8 @@ class Reader {
   std::string volumes_;
   std::string output_file_;
   std::vector<std::string> variable_files_;
+  // Whether an ExecStart= is in effect. A unit that Quadlet has generated also has an Exec=.
+  bool has_command_ = false;
   std::optional<ConfigurationFault> second_command_;  // which only Type=oneshot may have
   bool is_oneshot_ = false;
 };
