@@ -43,7 +43,7 @@ Detected StaleLearners(const Situation& s);
 Detected RevivedMembers(const Situation& s);
 Detected CorruptAlarm(const Situation& s);
 Detected QuotaExceeded(const Situation& s);
-// For an empty member: returns a line for the data that lies elsewhere, and for each gap in the search.
+// For an empty member: returns a line for the data that is elsewhere, and for each gap in the search.
 std::vector<std::string> DescribeSearch(const Situation& s);
 
 // history_causes.cc: members that should share one history, and do not.

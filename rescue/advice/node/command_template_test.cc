@@ -31,7 +31,7 @@ TEST_CASE("AValueIsQuotedWithTheRestOfItsArgument") {
   CHECK(Rendered("mv {name}/db /root/", "/odd 'place'") == R"(mv '/odd '\''place'\''/db' /root/)");
 }
 
-// Pasted, the shell gives sh (or whoever pastes what echo printed) a command with '$(x)' in it.
+// Pasted, the shell gives sh (or the shell that gets echo's output) a command with '$(x)' in it.
 TEST_CASE("AValueInACommandForAnotherShellIsQuotedForBoth") {
   CHECK(Rendered("sh -c 'add {name}'", "$(x)") == R"(sh -c 'add '''\''$(x)'\''''')");
   CHECK(Rendered("echo \"join {name}\"", "$(x)") == R"(echo "join "''\''$(x)'\'''"")");

@@ -10,7 +10,7 @@ namespace rescue::node {
 std::string ShownPath(const NodeFiles& files, std::string_view node_path);
 
 // Whether the file is proven not to exist. That is unknown for another volume, for a name with a
-// variable or a wildcard, and for the directories that are filled anew after each boot.
+// variable or a wildcard, and for the directories that are filled again after each boot.
 bool IsKnownToBeMissing(const NodeFiles& files, std::string_view node_path);
 
 // Adds the faults, and a warning for each.

@@ -52,7 +52,7 @@ std::string EtcdbrctlVariable(const char* name) {
   return value == nullptr ? "" : value;
 }
 
-// Joins paths as Go does, for which a leading slash does not start anew.
+// Joins paths as Go does, for which a leading slash does not restart the path.
 std::string JoinStorePath(std::string_view first, std::string_view second) {
   std::string path =
       std::filesystem::path(fmt::format("{}/{}", first, second)).lexically_normal().string();

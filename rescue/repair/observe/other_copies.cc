@@ -89,7 +89,7 @@ class CopyReader {
                                                                : node::Role::kUnknown;
   }
 
-  // The diagnosis of a member without keys names all data that lies elsewhere.
+  // The diagnosis of a member without keys names all data that is elsewhere.
   void Mention(const std::string& path, node::Role role = node::Role::kUnknown) {
     causes::MachineSearch& search = observation_.seen.search;
     if (!seen_.is_empty() || compat::Contains(search.copies, path) ||
