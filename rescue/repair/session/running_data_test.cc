@@ -12,28 +12,16 @@ TEST_CASE("PinnedDataNeverMixesTwoCommits") {
   const testing::Unpacked member("3530-learner");
   const etcd::Findings before = etcd::Inspect(*member.Files()).value();
   datadir::Target target = live::OpenDirectory(member.data(), "").value();
-  const auto write_on = [&] {
-    testing::damage::Set("cluster", "clusterVersion", "3.6.0")(*member.Files());
-    // The middle of a record, whose start the reader has missed.
-    const raftlog::LogEnd& end = before.log->end;
-    REQUIRE(member.Files()->WriteAt(end.path, end.offset + 64, AsBytes("later")));
-  };
-  SECTION("a small database stays as it was") {
-    REQUIRE(datadir::PinData(target));
-    write_on();
-    const etcd::Findings pinned = etcd::Inspect(*target.data).value();
-    CHECK(pinned.backend->meta == before.backend->meta);
-    CHECK(pinned.log->end.kind == raftlog::LogEndKind::kClean);
-    CHECK(pinned.LastIndex() == before.LastIndex());
-  }
-  SECTION("a large one can be read only until the next commit") {
-    REQUIRE(datadir::PinData(target, /*memory_limit=*/0));
-    CHECK(etcd::Inspect(*target.data));
-    write_on();
-    const auto overtaken = etcd::Inspect(*target.data);
-    REQUIRE_FALSE(overtaken);
-    CHECK(IsReadError(overtaken.error()));
-  }
+  REQUIRE(datadir::PinData(target));
+  testing::damage::Set("cluster", "clusterVersion", "3.6.0")(*member.Files());
+  // The middle of a record, whose start the reader has missed.
+  const raftlog::LogEnd& end = before.log->end;
+  REQUIRE(member.Files()->WriteAt(end.path, end.offset + 64, AsBytes("later")));
+
+  const etcd::Findings pinned = etcd::Inspect(*target.data).value();
+  CHECK(pinned.backend->meta == before.backend->meta);
+  CHECK(pinned.log->end.kind == raftlog::LogEndKind::kClean);
+  CHECK(pinned.LastIndex() == before.LastIndex());
 }
 
 }  // namespace

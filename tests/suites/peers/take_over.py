@@ -211,6 +211,24 @@ def just_started(bench, server):
     server.wait_ready(SECONDS)
 
 
+def read_large_database(bench, version, server):
+    """A database that is too large to be copied between two commits is read as of one of them."""
+    client, data, snapshot = EtcdClient(server.endpoint), bench.path("m0"), bench.path("large.db")
+    for number in range(36):
+        client.put(b"/large/%d" % number, os.urandom(1 << 20))
+    # A slow write lets etcd commit several times during the command.
+    slowly = ["strace", "-f", "-qq", "-o", "/dev/null", "-e", "trace=pwrite64,write", "-e", "inject=pwrite64,write:delay_exit=500000:when=1"]
+    saved = subprocess.run([*slowly, bench.program, "snapshot", "save", data, "--out", snapshot], capture_output=True, text=True)
+    check(saved.returncode == 0, saved.stderr)
+    for place in (data, snapshot):
+        done = bench.rescue.run("hash", place, "--json")
+        check(done.status == 0, done.describe())
+        ours = done.json()["hash"]
+        theirs = json.loads(bench.tool(versions.program(version, "etcdctl"), "--endpoints", server.endpoint, "endpoint", "hashkv",
+                                       "--rev", str(ours["revision"]), "-w", "json"))[0]["HashKV"]
+        check(ours["hash"] == theirs["hash"], "the hash of %s is %s, but etcd's is %s" % (place, ours, theirs))
+
+
 def busy_case(bench, version):
     """What an etcd of one writes while it is read is no damage."""
     server, = start_cluster(bench, version, 1)
@@ -230,6 +248,7 @@ def busy_case(bench, version):
             whole = done.status == 0 and says in done.stdout
             check(whole or "writes to it continuously" in done.stderr, done.describe())
             looks.append(whole)
+        read_large_database(bench, version, server)
     finally:
         stop.set()
         writer.join()
