@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "rescue/etcd/inspect/identity.h"
+#include "rescue/live/cluster/listed_urls.h"
 #include "rescue/live/cluster/live_members.h"
 #include "rescue/live/cluster/peer_probe.h"
 #include "rescue/live/local/directories.h"
@@ -144,6 +145,7 @@ Result<Machine> ReadMachine(const Request& request) {
   }
   local.is_configured = !local.peer_urls.empty();
   if (machine.target.data) RETURN_IF_ERROR(ReadData(machine));
+  if (local.in_data) KeepListedSpelling(request, *local.in_data, machine);
   ObserveSite(machine, {});
   local.peer_urls =
       std::vector(causes::PeerUrlsToRejoinWith({.name = local.name,
@@ -152,6 +154,13 @@ Result<Machine> ReadMachine(const Request& request) {
                                                 .data_member = local.in_data,
                                                 .is_named_by_options = local.is_named_by_options}));
   return machine;
+}
+
+void KeepListedSpelling(const Request& request, const raftlog::Member& listed, Machine& machine) {
+  LocalMember& local = machine.local;
+  // Behind a proxy, the host names of different members have the same address.
+  if (listed.name != local.name || !request.peer_urls.empty() || machine.target.is_copy()) return;
+  node::SpellAsListed(local.peer_urls, listed.peer_urls, live::MakeResolver());
 }
 
 void ObserveSite(Machine& machine, std::vector<std::string> peer_urls) {
@@ -206,13 +215,15 @@ Result<std::vector<std::string>> FindEndpoints(const Request& request, const Mac
   if (!why_not.empty()) return NoEndpoints("the other members were not contacted: " + why_not);
   // The configuration has only peer URLs. The peer port lists the client URLs.
   std::vector<std::string> problems;
-  for (const live::Peer& peer : live::ProbePeers(machine.target, {}, others)) {
+  const node::Resolver resolve = live::MakeResolver();
+  for (live::Peer& peer : live::ProbePeers(machine.target, {}, others)) {
+    observe::SpellAsListed(peer.member, peer.members, resolve);
     const auto listed = std::ranges::find_if(peer.members, [&](const raftlog::Member& member) {
       return HaveCommonUrl(member.peer_urls, peer.member.peer_urls);
     });
     const auto found = EndpointsOf(listed != peer.members.end() ? *listed : peer.member);
     endpoints.insert(found.begin(), found.end());
-    if (peer.problem.empty()) continue;
+    if (peer.problem.empty()) peer.problem = "its client URL is unknown";
     problems.push_back(fmt::format("{}: {}", Printable(peer.member.name, 40), peer.problem));
   }
   if (!endpoints.empty()) return std::vector(endpoints.begin(), endpoints.end());

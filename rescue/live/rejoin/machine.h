@@ -25,6 +25,10 @@ std::optional<host::Network> FindNetwork(const Request& request);
 // "force-new-cluster"; those of live::OpenDirectory and datadir::RefuseUnfinished.
 Result<Machine> ReadMachine(const Request& request);
 
+// If `listed` is this member, with a host name for its configured address or the reverse, the member
+// keeps that URL. Its certificate may be valid only for that one.
+void KeepListedSpelling(const Request& request, const raftlog::Member& listed, Machine& machine);
+
 // Fills in LocalMember::site, which also gets the given peer URLs.
 void ObserveSite(Machine& machine, std::vector<std::string> peer_urls);
 

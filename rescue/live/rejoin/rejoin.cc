@@ -117,6 +117,9 @@ Status Rejoin::Observe(SecretBytes password) {
   client_.emplace(Credentials{std::move(tls), request_.user, std::move(password)});
   watcher_.emplace(*client_, local);
   ASSIGN_OR_RETURN(Cluster cluster, watcher_->Find(std::move(endpoints)));
+  for (const ClusterMember& each : cluster.members) {
+    KeepListedSpelling(request_, each.member, machine_);
+  }
   ProbePeerPorts(machine_, cluster);
   local.serves_other_cluster = watcher_->ServesOtherCluster();
 

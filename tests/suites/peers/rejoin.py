@@ -111,6 +111,20 @@ def many_keys(bench, version):
     return "5000 keys were compared"
 
 
+def addresses_for_names(bench, version):
+    """The member list has host names, and the emptied member's configuration has their addresses."""
+    with RejoinCluster(bench, version, hosts="dns", is_aged=False) as cluster:
+        member = cluster.members[2]
+        empty(cluster, member)
+        member.set_flag("initial-advertise-peer-urls", member.flags["listen-peer-urls"])
+        member.set_flag("initial-cluster", re.sub(r"//[^:]+", "//127.0.0.1", member.flags["initial-cluster"]))
+        planned = member.rejoin("--dry-run", "--json")
+        check(json.loads(planned.stdout)["rejoin"]["plan"]["peer_urls"] == [member.peer_url], planned.said)
+        member.start()
+        member.rejoin("--yes")
+        return cluster.check_whole(member, freeze=True)
+
+
 def refusals(bench, version):
     with RejoinCluster(bench, version) as cluster:
         first, second, member = cluster.members
@@ -372,4 +386,5 @@ def groups():
         of_each_version("as-diagnosed", rejoin_meanwhile.as_diagnosed),
         of_each_version("writes-at-prompt", rejoin_meanwhile.writes_at_prompt),
         of_each_version("writes-before-stop", rejoin_meanwhile.writes_before_stop),
-        of_each_version("leftover-marker", rejoin_meanwhile.leftover_marker)]
+        of_each_version("leftover-marker", rejoin_meanwhile.leftover_marker),
+        of_each_version("addresses-for-names", addresses_for_names)]
