@@ -14,8 +14,15 @@ constexpr unsigned kDeepLevels = 8;
 constexpr std::size_t kMaxWaitingDirectories = 200'000;  // about 30 MiB
 
 // kubeadm saves the data in the last one before an upgrade.
-constexpr std::string_view kDeepTrees[] = {
-    "/var", "/srv", "/opt", "/mnt", "/home", "/root", "/etc/kubernetes/tmp"};
+constexpr std::string_view kDeepTrees[] = {"/var",
+                                           "/srv",
+                                           "/opt",
+                                           "/mnt",
+                                           "/home",
+                                           "/root",
+                                           "/usr/local/etcd",
+                                           "/etc/etcd",
+                                           "/etc/kubernetes/tmp"};
 // One of these in the first two names of a path also makes it such a tree.
 constexpr std::string_view kDeepWords[] = {"etcd", "data", "docker"};
 // These have no data of etcd, or the root file systems of other machines.
@@ -99,11 +106,13 @@ class DataScanner {
         return scan_.found.push_back(directory.path);
       }
     }
-    if (directory.levels == 0) return;
     const auto cost = static_cast<unsigned>(std::bit_width(entries.size()));
     for (const auto& [name, type] : entries) {
       std::string path = JoinPath(directory.path, name);
       if (type != FileType::kDirectory || IsSkipped(path, name)) continue;
+      // Past the limit, only a directory named after etcd and its subdirectories are scanned.
+      if (directory.levels == 0 && !name.contains("etcd")) continue;
+      const unsigned levels = directory.levels == 0 ? 1 : directory.levels - 1;
       if (waiting_.size() >= kMaxWaitingDirectories) {
         return scan_.stopped_at.push_back(directory.path);
       }
@@ -111,7 +120,7 @@ class DataScanner {
           (directory.path == top_ || ParentPath(directory.path) == top_) &&
           std::ranges::any_of(kDeepWords, [&](auto word) { return LastName(path).contains(word); });
       waiting_.push({directory.cost + (name.contains("etcd") ? 0 : cost),
-                     is_deep ? kDeepLevels : directory.levels - 1, std::move(path)});
+                     is_deep ? kDeepLevels : levels, std::move(path)});
     }
   }
 

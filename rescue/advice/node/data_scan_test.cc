@@ -16,8 +16,12 @@ struct ScannedRoot : testing::Volume {
 };
 
 TEST_CASE_METHOD(ScannedRoot, "TheScanSkipsSystemTreesAndImageLayers") {
-  const Paths expected = {"big/etcd/app.etcd", "etc/kubernetes/tmp/upgrade/etcd",
-                          "home/ops/.local/share/containers/storage/volumes/v/_data", "kv",
+  const Paths expected = {"apps/shop/etcd/data",
+                          "big/etcd/app.etcd",
+                          "etc/kubernetes/tmp/upgrade/etcd",
+                          "home/ops/.local/share/containers/storage/volumes/v/_data",
+                          "kv",
+                          "usr/local/etcd/data",
                           "var/lib/edge/store"};
   for (const std::string& path : expected) AddMember(path);
   AddMember("usr/share/example");
