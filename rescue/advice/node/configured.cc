@@ -168,9 +168,11 @@ class ConfigurationReader {
     NoteFaults(found);
     if (HoldsMember(view_, path))
       return Add(Role::kInUse, Evidence::kUsualPlace, std::move(layout));
-    if (!found.faults.empty()) return Add(Role::kVacant, Evidence::kUsualPlace, std::move(layout));
+    if (!found.faults.empty() || HasEntryFor(found)) {
+      return Add(Role::kVacant, Evidence::kUsualPlace, std::move(layout));
+    }
     const bool is_enabled = IsStarted(files, layout);
-    const bool is_awaited = is_enabled || has_sign || ReadUnit(files, found.host.unit.value);
+    const bool is_awaited = is_enabled || has_sign || HasOwnUnit(files, found.host);
     Add(is_awaited ? Role::kAwaited : Role::kVacant, Evidence::kUsualPlace, std::move(layout),
         is_enabled);
     if (has_sign) AddAbsent(nullptr, found.host.kind->data_directory, files, found);
@@ -261,6 +263,20 @@ class ConfigurationReader {
     for (const ConfigurationFault& fault : found.faults) {
       if (!compat::Contains(result_.faults, fault)) result_.faults.push_back(fault);
     }
+  }
+
+  // Whether an earlier row has read the same file, which starts only one etcd.
+  bool HasEntryFor(const Said& found) const {
+    return !found.path.empty() && std::ranges::any_of(result_.entries, [&](const auto& entry) {
+      return entry.layout.manifest == found.path;
+    });
+  }
+
+  // Several packages call their unit etcd. Their files of settings tell them apart.
+  static bool HasOwnUnit(const NodeFiles& files, const Node& host) {
+    const NodeKind& kind = *host.kind;
+    const bool is_package = kind.form == ManifestForm::kVariables && !kind.manifest.empty();
+    return (!is_package || files.Find(kind.manifest)) && ReadUnit(files, host.unit.value);
   }
 
   // Whether kubelet or systemd is going to start this etcd.

@@ -119,6 +119,17 @@ void ReadSettings(const NodeFiles& files, Said& said) {
   }
 }
 
+// Without a data-dir, etcd uses NAME.etcd in its working directory. Returns false if that directory
+// is not known.
+bool TakeWorkingDirectory(const NodeFiles& files, const std::string& unit_path, Manifest& etcd) {
+  const std::string usual = UsualDirectory(etcd);
+  if (etcd.shell_command || !etcd.mounts.empty() || !etcd.image.empty()) return false;
+  if (etcd.directory.empty() && !files.Find("/" + usual)) return false;
+  etcd.data_dir = usual;
+  etcd.where["data-dir"] = {"WorkingDirectory", unit_path};
+  return true;
+}
+
 void ReadService(const NodeFiles& files, std::string_view service, Said& said) {
   auto unit = ReadUnit(files, service);
   if (!unit) return;
@@ -137,14 +148,14 @@ void ReadService(const NodeFiles& files, std::string_view service, Said& said) {
     if (file != unit->places.end()) where.place = file->second;
   }
   manifest.directory = unit->directory;
+  // A service starts in the root directory, but a script may change to another one.
+  const bool has_no_script = !unit->command.empty() && unit->command.front() == manifest.program;
+  if (manifest.directory.empty() && has_no_script && !manifest.config_file.empty()) {
+    manifest.directory = "/";
+  }
   LocateDockerVolumes(files, manifest.mounts);
   const bool says_nothing = manifest.data_dir.empty() && manifest.config_file.empty();
-  const std::string usual = UsualDirectory(manifest);
-  if (says_nothing && !manifest.shell_command && manifest.mounts.empty() &&
-      (!unit->directory.empty() || files.Find("/" + usual))) {
-    manifest.data_dir = usual;
-    manifest.where["data-dir"] = {"WorkingDirectory", unit->path};
-  } else if (says_nothing) {
+  if (says_nothing && !TakeWorkingDirectory(files, unit->path, manifest)) {
     for (const std::string& note : manifest.notes) {
       said.warnings.push_back(fmt::format("{}: {}", unit->path, note));
     }
@@ -349,6 +360,11 @@ Said ReadEtcd(const NodeFiles& files, const Node& host) {
     said.without_etcd = fmt::format("{} has {}", manifest_path, said.manifest->other_datastore);
   }
   FollowConfigFile(files, said);
+  Manifest& etcd = *said.manifest;
+  const bool has_read_config = !etcd.settings_file.empty() && etcd.config_file.empty();
+  if (has_read_config && etcd.data_dir.empty()) {
+    TakeWorkingDirectory(files, files.Shown(said.path), etcd);
+  }
   if (is_distribution) FollowDistribution(files, told, said);
   // Its configuration lies in the data directory, and may still name a former place; k0s' does not.
   if (!is_distribution || kind.form == ManifestForm::kK0s) FollowMounts(said);

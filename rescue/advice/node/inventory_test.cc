@@ -36,6 +36,35 @@ TEST_CASE("AMachineWithoutEvidenceGetsNoPath") {
   CHECK(search.MissingDirectory().empty());
 }
 
+TEST_CASE("NoPackageDefaultStandsInForAConfigFile") {
+  for (const char* const settings : {"etc/default/etcd", "etc/etcd/etcd.conf", "etc/neither"}) {
+    INFO(settings);
+    const SearchedMachine machine;
+    machine.Add(settings, "# nothing\n");
+    machine.EnableEtcd("--config-file /etc/e.yml\nWorkingDirectory=/srv");
+    machine.Add("etc/e.yml", "name: a\ndata-dir /srv/kv\n");
+    CHECK(machine.Search().faults.size() == 1);
+    CHECK(machine.Search().All().empty());
+
+    machine.Add("etc/e.yml", "name: a\n");
+    CHECK(machine.Search().PathsWith(Role::kAwaited) == Paths{"/srv/a.etcd"});
+    machine.EnableEtcd("--config-file /etc/e.yml");
+    CHECK(machine.Search().PathsWith(Role::kAwaited) == Paths{"/a.etcd"});
+
+    machine.Add("etc/e.yml", "data-dir: /srv/kv\n");
+    CHECK(LayoutOnMachine(*machine.View(), "/srv/kv").host.data_directory.source ==
+          "data-dir in /etc/e.yml");
+  }
+}
+
+TEST_CASE("AManifestWithHiddenFlagsStartsOnlyOneEtcd") {
+  const SearchedMachine machine;
+  machine.Add("etc/kubernetes/manifests/etcd.yaml",
+              "kind: Pod\nspec:\n containers:\n - {name: etcd, command: [/start.sh]}\n");
+  CHECK(machine.Search().All() == Paths{"/var/lib/etcd"});
+  CHECK(machine.Search({"/var/lib/etcd"}).All() == Paths{"/var/lib/etcd"});
+}
+
 TEST_CASE("TheDiskIsNotScannedIfTheConfigurationLeadsToData") {
   const SearchedMachine machine;
   machine.EnableEtcd("--data-dir=/srv/kv");

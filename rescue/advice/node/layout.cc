@@ -55,7 +55,10 @@ Node DescribeHost(const NodeFiles& files, const Said& found, const Layout& layou
   const std::string file = found.path.empty() ? host.home.source : files.Shown(found.path);
   const std::string usual = host.PathOf(kind.data_directory);
   if (!found.data_directory.empty()) {
-    host.data_directory = {found.data_directory, file};
+    const bool has_setting =
+        found.manifest && kind.home.usual.empty() && found.manifest->where.contains("data-dir");
+    host.data_directory = {found.data_directory,
+                           has_setting ? found.manifest->where.at("data-dir").Text() : file};
   } else if (kind.places.empty() && !usual.contains('*') && files.Find(usual + "/member")) {
     host.data_directory = {usual, "the directory itself"};
   }

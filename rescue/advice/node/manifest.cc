@@ -291,8 +291,9 @@ ParsedManifest FromPod(const YAML::Node& pod, std::string_view path, ManifestFor
   if (!container.IsDefined()) return Damaged("the manifest has no container that runs etcd");
 
   const Variables variables = ReadVariables(container);
-  std::vector<std::string> words = Texts(Field(container, "command"));
-  const auto arguments = Texts(Field(container, "args"));
+  std::vector<LineFault> faults;
+  std::vector<std::string> words = ReadArguments(Field(container, "command"), faults);
+  const auto arguments = ReadArguments(Field(container, "args"), faults);
   // Without a command, the image's own entry point is etcd and args are its arguments.
   if (words.empty() && !ArgumentsOfEtcd(WithoutShell(arguments, variables).command)) {
     words.emplace_back("etcd");
@@ -300,6 +301,7 @@ ParsedManifest FromPod(const YAML::Node& pod, std::string_view path, ManifestFor
   words.insert(words.end(), arguments.begin(), arguments.end());
   for (std::string& word : words) word = ExpandVariables(word, variables);
   Manifest manifest = ManifestOf(words, variables, path);
+  manifest.faults = std::move(faults);
   manifest.container = Text(Field(container, "name"));
   manifest.image = Text(Field(container, "image"));
   manifest.version = VersionOf(manifest.image);
@@ -396,7 +398,8 @@ ParsedManifest FromText(const std::string& text, std::string_view path, Manifest
   } catch (const Refused& refused) {
     return Damaged(refused.reason);
   } catch (const YAML::Exception& exception) {
-    return Damaged(Printable(YamlFault(exception.msg)), exception.mark.line);
+    return Damaged(Printable(YamlFault(exception.msg)),
+                   FindLineWithoutColon(text, exception.mark.line));
   } catch (const std::exception& exception) {
     return Damaged(Printable(std::string_view(exception.what())));
   }

@@ -49,6 +49,9 @@ TEST_CASE("AFaultHasItsFileAndItsLine") {
       {"service", with_config("snapshot-count: '5'\n"), "etc/e.yml", 1, "number"},
       {"service", with_config("listen-peer-urls: [http://a:1]\n"), "etc/e.yml", 1, "one string"},
       {"service", with_config("listen-peer-urls: 10.0.0.1:1\n"), "etc/e.yml", 1, "http://"},
+      {"service", with_config("name: a\npre-vote: 'true'\n"), "etc/e.yml", 2, "true or false"},
+      {"service", with_config("log-outputs: stderr\n"), "etc/e.yml", 1, "list"},
+      {"service", with_config("a: 1\ndata-dir /d\n\nb: 2\n"), "etc/e.yml", 2, "expected NAME"},
       {"service", with_config(""), "etc/e.yml", 0, "empty"},
       {"service", {{kEtcdUnitPath, kUnitWithConfig}}, "etc/e.yml", 0, "does not exist"},
       {"service",
@@ -82,6 +85,7 @@ TEST_CASE("ValidOrInvisibleSettingsAreNoFault") {
       {"service",
        {{kEtcdUnitPath, kUnitWithConfig},
         {"etc/e.yml",
+         "pre-vote: yes\nlog-outputs: [stderr]\n"
          "max-wals: 0x10\nsnapshot-count:\nlisten-peer-urls: http://a:1, unix://b\n"}}},
       {"service",
        {{kEtcdUnitPath, kUnitWithVariables}, {"etc/e", "# it's\nA='one\ntwo'\nETCD_NAME=\"a\"\n"}}},
@@ -105,6 +109,19 @@ TEST_CASE("ABrokenConfigFileNamesTheDataDirectoryOnlyInAnIntactLine") {
   CHECK(directory_in("data-dir: /srv/d\n name: a\n") == "/srv/d");
   CHECK(directory_in("data-dir: \"/srv/d\nname: a\n").empty());
   CHECK(directory_in("name: a\n wal: b\n").empty());
+}
+
+TEST_CASE("AFlagThatYamlAppendsToAnotherIsAFault") {
+  const std::string pod =
+      "kind: Pod\nspec:\n containers:\n - name: etcd\n   command:\n   - etcd\n   - --name=a\n";
+  for (const auto& [start, line] : {std::pair("    - ", 8), std::pair("     ", 7)}) {
+    const Said said = ReadNodeWith(
+        "kubeadm", {{"etc/kubernetes/manifests/etcd.yaml", pod + start + "--data-dir=/srv/d\n"}});
+    REQUIRE(said.faults.size() == 1);
+    CHECK(said.faults.front().line == line);
+    CHECK(said.manifest->name == "a");
+    CHECK(said.data_directory == "/srv/d");
+  }
 }
 
 TEST_CASE("AUnitMayEndInsideAContinuedLine") {
