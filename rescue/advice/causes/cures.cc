@@ -254,7 +254,7 @@ Steps ConfirmedStop(const Situation& s) {
 }
 
 Steps ApplySteps(const Situation& s) {
-  if (!s.has_data() && s.HasInvalidConfiguration()) return {};
+  if (!s.has_data() && s.MayUseOtherDirectory()) return {};
   const Repair& repair = s.data.repair;
   const bool restores = !s.has_data() || repair.is_possible.is_no();
   // apply takes over only from an etcd that waits for lost members, or that keeps crashing.

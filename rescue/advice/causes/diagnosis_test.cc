@@ -387,6 +387,21 @@ TEST_CASE("AnInvalidConfigurationNeverLeadsToARestore") {
   CHECK(Diagnose(running).first().severity == Severity::kDegraded);
 }
 
+TEST_CASE("AnUnknownFlagMayHaveNamedTheDataDirectory") {
+  Observations seen = Stopped({});
+  seen.data = {};
+  seen.data.state = DataState::kEmpty;
+  seen.log.last_fatal = "flag provided but not defined: -datadir";
+  seen.log.lines = {seen.log.last_fatal};
+  CHECK(Diagnose(seen).first().code == "no-data");
+
+  seen.configuration.has_default_directory = true;
+  const Diagnosis diagnosis = Diagnose(seen);
+  REQUIRE(diagnosis.causes.size() == 1);
+  CHECK(diagnosis.first().code == "unknown-flag");
+  CHECK(diagnosis.report.value().apply.empty());
+}
+
 TEST_CASE("AVariableThatConflictsWithAFlagIsNamed") {
   for (
       const char* const line :

@@ -220,6 +220,7 @@ struct Configuration {
   std::string settings_file;                          // etcd's --config-file, if it has one
   std::map<std::string, std::string> variable_files;  // the file that sets each ETCD_ variable
   bool is_on_docker_volume = false;                   // Access::unmounted is such a volume's device
+  bool has_default_directory = false;  // no setting was seen to name another data directory
 };
 
 struct CertificateProblem {

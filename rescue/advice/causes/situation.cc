@@ -43,8 +43,7 @@ Situation::Situation(const Observations& observations)
     : Observations(observations),
       name(HasOwnName(self.member) ? NameOf(self.member) : "this node"),
       serves(self.reach == Reach::kHasLeader || process.commits) {
-  // With a corrected configuration, etcd may find its data in another directory.
-  if (data.state == DataState::kEmpty && !responds() && HasInvalidConfiguration()) {
+  if (data.state == DataState::kEmpty && !responds() && MayUseOtherDirectory()) {
     data.state = DataState::kUnknown;
   }
   std::erase_if(others, [&](const MemberState& other) { return !IsRelevant(other); });
@@ -181,6 +180,11 @@ bool Situation::DiedOf(std::string_view code) const {
 bool Situation::HasInvalidConfiguration() const {
   return !configuration.faults.empty() ||
          (!responds() && DiedOf("configuration-invalid") && !DiedOf("unknown-flag"));
+}
+
+bool Situation::MayUseOtherDirectory() const {
+  return HasInvalidConfiguration() ||
+         (configuration.has_default_directory && !responds() && DiedOf("unknown-flag"));
 }
 
 std::string Situation::Failing(std::string_view running) const {

@@ -66,6 +66,8 @@ struct Situation : Observations {
   bool DiedOf(std::string_view code) const;
   // Whether the node's files, or etcd's log, show an error in etcd's settings.
   bool HasInvalidConfiguration() const;
+  // Whether etcd may find its data elsewhere once its settings are corrected, as with --datadir.
+  bool MayUseOtherDirectory() const;
 
   // "etcd on cp-1", followed by "cannot start" if it does not respond, and otherwise by `running`.
   std::string Failing(std::string_view running) const;

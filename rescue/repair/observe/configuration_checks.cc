@@ -26,6 +26,9 @@ void CheckConfiguration(Observation& observation, const node::Resolver& resolve)
     configuration.faults.push_back(
         {fault.file, static_cast<std::uint64_t>(fault.line), fault.reason});
   }
+  configuration.has_default_directory =
+      !layout.etcd || layout.etcd->data_dir.empty() ||
+      LastName(layout.etcd->data_dir) == node::UsualDirectory(*layout.etcd);
   if (!layout.etcd) return;
   const node::Manifest& etcd = *layout.etcd;
   configuration.settings_file = etcd.settings_file;

@@ -74,7 +74,7 @@ RESCUE_FIELDS(causes::FileFault, file, line, reason);
 RESCUE_FIELDS(causes::Configuration, name, file, is_pod, is_generated, checks_own_address,
               is_address_set, version, quota, new_peer_urls, new_client_urls, lists_only_itself,
               remove_force_flag, foreign_address, faults, settings_file, variable_files,
-              is_on_docker_volume);
+              is_on_docker_volume, has_default_directory);
 RESCUE_FIELDS(causes::CertificateProblem, kind, is_for_peers, text, cure, member);
 RESCUE_FIELDS(causes::RejoinObstacle, reason, cure);
 RESCUE_FIELDS(causes::RejoinSite, quota, how_to_raise_quota, free_bytes, max_learners,
