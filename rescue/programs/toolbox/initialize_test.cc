@@ -432,6 +432,17 @@ TEST_CASE("AnEmptiedMemberIsNamedByItsPodAndItsBackup") {
   }
 }
 
+TEST_CASE("ThePlanForAnEmptiedVolumeNamesItsStatefulSet") {
+  const Initializing scene(/*is_only_member=*/false);
+  const rescue::testing::TemporaryDirectory node;
+  const fs::path data = node.path() / "kubelet/pods/u-1/volumes/csi/pv/mount/new.etcd";
+  fs::create_directories(data);
+  const auto planned =
+      RunProgram({"plan", data, "--from", scene.folder.path(), "--name=etcd-events-0",
+                  "--peer-url=http://etcd-events-0.etcd-events-peer.shoot--a.svc:2380"});
+  CHECK(planned.output.contains("kubectl -n shoot--a annotate etcd etcd-events "));
+}
+
 TEST_CASE("APlanWarnsAboutWhatWouldBreakLaterBackups") {
   const Initializing scene(/*is_only_member=*/false);
   const auto plan = [&](std::vector<std::string> words) {

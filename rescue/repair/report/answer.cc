@@ -78,8 +78,10 @@ void SayBackup(const Outcome& outcome, Lines& lines) {
 
 // Whoever sets things right on this kind of node would undo the rescue.
 void SayWhoUndoesIt(const Outcome& outcome, Lines& lines) {
-  const node::Node& host = outcome.host;
+  node::Node host = outcome.host;
   if (host.kind->procedures.undone_by.empty()) return;
+  // An emptied volume has no member list.
+  node::TakePeerUrls(host, outcome.plan->survivor.peer_urls);
   lines.push_back({"caution", std::string(host.kind->procedures.undone_by)});
   const node::NodeCommand hold_back = procedures::HoldBack(host, outcome.plan->removed);
   if (hold_back.empty()) return;
