@@ -23,8 +23,8 @@ constexpr std::pair<std::string_view, DirectoryState> kStatesOfCauses[] = {
     {"database-behind-snapshot", DirectoryState::kCorrupt},
     {"wal-corrupt", DirectoryState::kCorrupt}};
 // With one of these causes, an empty directory is not that of a new installation.
-constexpr std::string_view kSignsOfEarlierData[] = {"better-copy", "unfinished-repair",
-                                                    "other-directory"};
+constexpr std::string_view kSignsOfEarlierData[] = {
+    "better-copy", "unfinished-repair", "other-directory", "no-volume", "configuration-invalid"};
 
 Validated WithState(DirectoryState state, std::string reason) {
   Validated validated;
@@ -94,10 +94,13 @@ Validated FromObserved(const observe::Observed& observed) {
   Validated validated;
   validated.verdict = TranslateDiagnosis(observed);
   validated.is_empty = seen.data.state == causes::DataState::kEmpty;
-  validated.may_be_new =
-      validated.is_empty && std::ranges::none_of(observed.diagnosis.causes, [](const auto& cause) {
-        return compat::Contains(kSignsOfEarlierData, cause.code);
-      });
+  const std::vector<causes::Cause>& causes = observed.diagnosis.causes;
+  const auto sign =
+      std::ranges::find_first_of(causes, kSignsOfEarlierData, {}, &causes::Cause::code);
+  validated.may_be_new = validated.is_empty && sign == causes.end();
+  if (validated.is_empty && !validated.may_be_new) {
+    validated.verdict.reason = sign->evidence.empty() ? sign->summary : sign->evidence;
+  }
   validated.knows_members = seen.data.has_current_members;
   for (const causes::MemberState& other : seen.others) {
     // Members without an ID are those of the node's configuration, which is often outdated.

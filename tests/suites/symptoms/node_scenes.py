@@ -197,6 +197,9 @@ def data_is_elsewhere(lab):
                         "volumeMounts": [{"name": "data", "mountPath": "/var/lib/etcd"}]}],
         "volumes": [{"name": "data", "hostPath": {"path": "/var/lib/etcd"}}]}}))
     expect(lab, "no-volume", names=manifest)
+    os.makedirs("/var/lib/empty-store")
+    initialized = lab.rescue.run("initialize", member.data, "--from", "/var/lib/empty-store", "--yes")
+    check(initialized.status == 6, "this is no new installation: " + initialized.describe())
     shutil.rmtree("/etc/kubernetes")
 
     database = "/var/lib/rancher/k3s/server/db"
