@@ -350,7 +350,7 @@ NodeKind KopsFamily() {
        .undone_by = "if the volumes of an old control plane node are attached again, that node can "
                     "revert the "
                     "rescue: first delete the etcd volumes of all lost nodes in the cloud",
-       .lookups = {{"cluster", "ls /etc/kubernetes/manifests/etcd-*"}},
+       .lookups = {{"cluster", "find /etc/kubernetes/manifests /root -name 'etcd-*.manifest'"}},
        .etcdctl = {.program = "etcdctl",
                    .tls = "--cacert=/srv/kubernetes/kube-apiserver/etcd-ca.crt "
                           "--cert=/srv/kubernetes/kube-apiserver/etcd-client.crt "

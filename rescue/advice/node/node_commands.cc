@@ -205,6 +205,7 @@ Steps StepsFor(const Node& node, const Steps& templates, const Words& member) {
   Steps rendered = templates;
   std::vector<std::size_t> lookups_needed;  // by each step and those before it
   for (Step& step : rendered) {
+    step.place.name = renderer.Sentence(Template(step.place.name));
     step.sentence = renderer.Sentence(Template(step.sentence.text()));
     step.command.shell = renderer.Command(Template(step.command.shell));
     lookups_needed.push_back(renderer.lookup_count());

@@ -118,8 +118,9 @@ TEST_CASE("NoStepOfANodeWithUnusualNamesHasADefault") {
     }
     if (node::IsStaticPod(kind)) defaults.push_back(ParentPath(kind.manifest));
     if (!kind.unit.empty()) defaults.push_back(fmt::format("systemctl start {}\n", kind.unit));
-    defaults.insert(defaults.end(),
-                    {"pvc data-", "-n NAMESPACE scale", "UNIT", "MANIFEST", "{unit}"});
+    defaults.insert(defaults.end(), {"pvc data-", "-n NAMESPACE scale", "UNIT", "MANIFEST"});
+    // No word of a template is left.
+    CHECK(node::RenderSentence(node::Template(text), {}).unknown.empty());
     for (const std::string& usual : defaults) {
       INFO(usual);
       CHECK_FALSE(text.contains(usual));
