@@ -100,6 +100,20 @@ std::string PodOf(const Member& member) {
   return node::ParseSetAddress(host) ? host.substr(0, host.find('.')) : NewNameOf(member);
 }
 
+node::NodeField CountReplicas(const std::vector<Member>& members) {
+  // A single member may be what a rescue has left of more.
+  if (members.size() < 2) return {};
+  std::set<std::string> ordinals;
+  for (const Member& member : members) {
+    const std::string pod = PodOf(member);
+    ordinals.insert(pod.substr(pod.rfind('-') + 1));
+  }
+  for (std::size_t ordinal = 0; ordinal < members.size(); ++ordinal) {
+    if (!ordinals.contains(std::to_string(ordinal))) return {};
+  }
+  return {std::to_string(members.size()), "the member list"};
+}
+
 node::Words WordsFor(const Member& member) {
   return {{"name", {NewNameOf(member)}},
           {"node", {NodeOf(NewNameOf(member))}},
@@ -133,7 +147,6 @@ Steps BringBack(const Member& survivor, std::vector<Member> others, const node::
   words["here"] = {HostOf(survivor)};
   words["survivor"] = {PodOf(survivor)};
   words["lost_pods"] = LostPods(others);
-  if (!others.empty()) words["replicas"] = {std::to_string(others.size() + 1)};
   words["etcdctl"] = {EtcdctlOn(host, survivor), /*is_shell=*/true};
   const bool is_unnamed = !others.empty() && others.front().name.empty();
   Steps steps =

@@ -32,6 +32,9 @@ std::vector<raftlog::Member> ToBringBack(std::vector<raftlog::Member> removed,
 node::Words WordsFor(const raftlog::Member& member);
 // Returns the name of the member's pod in a StatefulSet, or an empty string.
 std::string PodOf(const raftlog::Member& member);
+// Returns the size of the StatefulSet that has these members. It is unknown unless their ordinals
+// count up from 0, because scaling to their number would then stop one of them.
+node::NodeField CountReplicas(const std::vector<raftlog::Member>& members);
 
 // Returns the etcdctl command, up to the verb, that is typed on this member's node.
 std::string EtcdctlOn(const node::Node& host, const raftlog::Member& member);

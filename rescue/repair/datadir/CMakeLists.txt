@@ -1,1 +1,1 @@
-rescue_library(datadir DEPENDS lib_backup lib_node TEST_DEPENDS lib_local)
+rescue_library(datadir DEPENDS lib_backup lib_procedures TEST_DEPENDS lib_local)

@@ -2,6 +2,7 @@
 
 #include "rescue/advice/node/address.h"
 #include "rescue/advice/node/installed.h"
+#include "rescue/advice/procedures/steps.h"
 #include "rescue/common/base/linked_files.h"
 #include "rescue/etcd/backup/restore_builder.h"
 #include "rescue/etcd/inspect/findings.h"
@@ -49,10 +50,7 @@ void TakeMembers(const node::Layout& layout, const FileView& data, node::Node& h
     for (const raftlog::Member& member : backend->members) {
       std::ranges::copy(member.peer_urls, std::back_inserter(urls));
     }
-    // A single member may be what a rescue has left of more.
-    if (backend->members.size() > 1) {
-      host.replicas = {std::to_string(backend->members.size()), "the member list"};
-    }
+    host.replicas = procedures::CountReplicas(backend->members);
   }
   RecognizeChart(layout, urls, host);
   node::TakePeerUrls(host, urls);

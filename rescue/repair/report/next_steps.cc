@@ -27,7 +27,10 @@ Steps JoinWithoutLearners(const node::Node& host, const Member& survivor,
 
 Steps BringBackLost(const Outcome& outcome, const Member& survivor,
                     const std::vector<Member>& lost) {
-  const node::Node& host = outcome.host;
+  std::vector<Member> all = lost;
+  all.push_back(outcome.plan->survivor);
+  node::Node host = outcome.host;
+  host.replicas = procedures::CountReplicas(all);
   const unsigned version = outcome.result() != nullptr ? outcome.result()->MinorVersion() : 0;
   const bool has_learners = version == 0 || version >= 3004;
   Member advertised = outcome.plan->survivor;

@@ -31,8 +31,16 @@ bool Serves(const MemberNow& each) { return each.reach == Reach::kHasLeader; }
 
 Steps JoinOne(std::string heading, const WayBack& way, const Member& survivor,
               const Member& member) {
+  std::vector<Member> all = way.missing;
+  for (const MemberNow& each : way.members) all.push_back(each.member);
+  node::Node host = way.host;
+  host.replicas = procedures::CountReplicas(all);
+  // Steps that start all pods at once must first delete the old data of all missing members.
+  std::vector<Member> joining;
+  if (node::UsesWord(host.kind->procedures.others, "lost_pods")) joining = way.missing;
+  if (!compat::Contains(joining, member)) joining.push_back(member);
   Steps steps = {Heading(std::move(heading))};
-  Append(steps, procedures::JoinSteps(way.host, survivor, {member}, /*is_detailed=*/true));
+  Append(steps, procedures::JoinSteps(host, survivor, joining, /*is_detailed=*/true));
   return steps;
 }
 

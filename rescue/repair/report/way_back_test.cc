@@ -51,6 +51,28 @@ TEST_CASE("TheNumberOfAPodIsInTheCommandThatStartsIt") {
   CHECK_FALSE(start("kubermatic", "etcd-1").contains("data-etcd-1"));
 }
 
+TEST_CASE("AStatefulSetIsScaledToAllItsMembers") {
+  const auto pod = [](unsigned ordinal) {
+    raftlog::Member member = Numbered(ordinal);
+    member.name = fmt::format("etcd-{}", ordinal);
+    return member;
+  };
+  WayBack way = Rescued("gardener");
+  way.host.replicas = {};
+  way.members.front().member = pod(2);
+  way.missing = {pod(0), pod(1)};
+  CHECK_THAT(Said(way), ContainsSubstring("pvc TEMPLATE-etcd-0 TEMPLATE-etcd-1\n"));
+  CHECK_THAT(Said(way), ContainsSubstring(R"("replicas":3,)"));
+
+  // Two replicas would stop the survivor's pod.
+  way.missing = {pod(1)};
+  CHECK_THAT(Said(way), ContainsSubstring(R"("replicas":REPLICAS,)"));
+
+  way.members.push_back({pod(0)});
+  CHECK_THAT(Said(way), ContainsSubstring("pvc TEMPLATE-etcd-1\n"));
+  CHECK_THAT(Said(way), ContainsSubstring(R"("replicas":3,)"));
+}
+
 TEST_CASE("StartingAndStoppingAreKnownByTheirAction") {
   for (const node::NodeKind& kind : node::NodeKinds()) {
     INFO(kind.name);
