@@ -56,7 +56,7 @@ std::string TextOfAll(const NamedSteps& parts) {
 std::vector<std::string> DefaultsOf(const node::NodeKind& kind) {
   std::vector<std::string> defaults = {"statefulset etcd", "statefulset/etcd", "etcd-main",
                                        "main-etcd",        "fleet-default",    "k3k-system",
-                                       "replicas=3",       "etcd-*.manifest"};
+                                       "replicas=3",       "/etcd-*.manifest"};
   if (kind.claim_template.empty()) defaults.emplace_back("pvc data-");
   if (kind.container.empty()) defaults.emplace_back("docker stop etcd");
   if (!kind.data_directory.empty()) defaults.push_back(fmt::format("mv {} ", kind.data_directory));
