@@ -15,7 +15,7 @@ import time
 import promises
 from bench import check, folder, process, versions
 from etcdlab import LabError
-from etcdlab import model, syscalls
+from etcdlab import bolt, model, syscalls
 from etcdlab.client import EtcdClient, EtcdError
 
 SECONDS = 60
@@ -165,6 +165,16 @@ CHANGES = {
 WRITES = ("mkdirat", "pwrite64", "renameat2", "ftruncate", "unlinkat")
 PARTS = 10  # of one change's points, a case each
 STARTS = 3
+DATABASE = "member/snap/db"
+
+
+def without_commits_of_etcd(fingerprints, original, undone):
+    """An etcd that needs over 100 ms to fail commits into free pages, which undo does not restore. After two such starts, undo
+    only renames the files back, and leaves its own. The database must still have the same content."""
+    old, new = (bolt.Backend(os.path.join(place, DATABASE)).buckets() for place in (original, undone))
+    check(old == new, "the database has another content after undo")
+    return [{path: entry for path, entry in entries.items() if path != DATABASE and "/before-restore" not in path}
+            for entries in fingerprints]
 
 
 def no_dead_end_case(bench, version, change, part):
@@ -197,12 +207,15 @@ def no_dead_end_case(bench, version, change, part):
             where = "%s number %d, etcd started %d times" % (point.call, point.number, starts)
             log = bench.path("etcd-%d-%d-%%d.log" % (number, starts))
             did = [what_etcd_does(version, expected, data_dir, log % start) for start in range(starts)]
+            has_committed = starts > 0 and state_of(data_dir).get("snap/db") != last.get("snap/db")
             undone = bench.rescue.run("undo", "--yes", "--data-dir", data_dir)
             if undone.status == 0 and FORMER not in did:
                 # etcd tries out whether it may write, in directories that no apply touches.
                 prints = [before, folder.fingerprint(data_dir)]
                 if starts > 0:
                     prints = [folder.without_directory_times(entries) for entries in prints]
+                if has_committed and prints[0][DATABASE]["content"] != prints[1][DATABASE]["content"]:
+                    prints = without_commits_of_etcd(prints, leader, data_dir)
                 changed = folder.differences(*prints, ignore=("ctime",))
                 check(not changed, "%s: undo gives back something else: %s; etcd %s; %s" % (where, changed[:3], did, undone.describe()))
             applied = bench.rescue.run(*apply, data_dir)
