@@ -1,6 +1,7 @@
 """An operator who types only what etcd-rescue prints. A step that is not understood fails the case."""
 
 import re
+import time
 import shutil
 
 from answers import PLACE, Answer, bare, verb_of, without_number
@@ -14,6 +15,7 @@ NEEDS_NO_ACTION = re.compile(r"never start |restart all programs that watch |not
                              r"|for a new machine")
 SAVED_FILE = re.compile(r" > (\S+\.json)$")
 ON_THE_OTHERS = "on each of them: "
+SECONDS_TO_READ_A_LOG = 2
 WRITING_VERBS = ("apply", "rejoin")
 
 
@@ -56,6 +58,9 @@ class Operator:
                 return
             check(status in (0, 1), f"{command} exits with {status}")
             self._follow(machine, answer)
+            # Reading a log changes nothing. All rounds would otherwise fit into one RestartSec.
+            if answer.text("next").startswith("journalctl"):
+                time.sleep(SECONDS_TO_READ_A_LOG)
         raise LabError(f"{MAX_ROUNDS} rounds of {command} do not lead to the end")
 
     def run(self, machine, command):
