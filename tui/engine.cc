@@ -94,6 +94,7 @@ void Engine::Forget() {
   worker_.Join();
   unlocked_.Clear();
   unsealed_.reset();
+  findings_->clear();
 }
 
 void Engine::Shutdown() {
@@ -135,6 +136,7 @@ Result<secret::Secret> Engine::ReadOnce(const SecretFrom& from) {
 session::Request Engine::MakeRequest(const Place& place, const SecretFrom* secret) {
   session::Request request;
   request.live = live_;
+  request.kept_findings = findings_;
   request.journal_directory = journal_directory_;
   request.data_directory = place.data_directory;
   if (!place.is_disk()) return request;

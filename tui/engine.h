@@ -108,6 +108,7 @@ class Engine {
   std::stop_source shutdown_;
   // These are the worker's while its task runs.
   disk::UnlockCache unlocked_;
+  std::shared_ptr<session::KeptFindings> findings_ = std::make_shared<session::KeptFindings>();
   std::optional<Result<secret::Secret>> read_;  // by the running task
   std::optional<secret::Secret> unsealed_;
   Finished finished_;

@@ -28,27 +28,26 @@ void Propose(Examined& examined, session::Request request, session::Observer& ob
   if (!examined.proposal && way.needs_acceptance) (void)plan_with(way.options);
 }
 
-void FindOwnBackups(Examined& examined, session::Request request) {
+void FindOwnBackups(Examined& examined, const datadir::Target& target) {
+  if (target.volume == nullptr) return;
+  examined.backups = FindBackupsOnNode(*target.volume, examined.place.disk);
+}
+
+// A plan does not open a disk whose data is gone.
+void ExamineEmptiedDisk(Examined& examined, session::Request request) {
   session::Observer silent;
   session::Outcome outcome;
   request.command = session::Command::kReadOnlyTask;
   if (request.disk) request.disk->may_be_emptied = true;
   request.look = [&](const datadir::Target& target) -> Result<std::string> {
-    if (target.volume != nullptr) {
-      examined.backups = FindBackupsOnNode(*target.volume, examined.place.disk);
-    }
+    FindOwnBackups(examined, target);
     // An interrupted restore may have left no member/.
-    if (examined.is_empty()) {
-      ASSIGN_OR_RETURN(
-          examined.look.journals,
+    ASSIGN_OR_RETURN(examined.look.journals,
           edit::ListJournals(*target.data, *target.journal.files, target.journal.directory));
-    }
     return std::string();
   };
   (void)session::Run(request, silent, outcome);
-  // Only this run opens a disk whose data is gone.
-  if (examined.is_empty())
-    examined.known_to_node = session::MembersKnownToNode(outcome, outcome.node);
+  examined.known_to_node = session::MembersKnownToNode(outcome, outcome.node);
 }
 
 Examined ExamineOne(const Place& place, const RequestFor& request_for,
@@ -59,12 +58,12 @@ Examined ExamineOne(const Place& place, const RequestFor& request_for,
   request.command = session::Command::kPlan;
   request.change.recommend = true;
   request.diagnose = true;
+  request.when_open = [&](const datadir::Target& target) { FindOwnBackups(examined, target); };
   examined.status = session::Run(request, observer, examined.look);
   static_cast<session::MemberCopy&>(examined) = session::MemberCopyOf(examined.look, place.Name());
   examined.known_to_node = session::MembersKnownToNode(examined.look, examined.look.node);
   Propose(examined, request_for(place), observer);
-  if (place.is_disk() && (examined.look.findings || examined.is_empty()))
-    FindOwnBackups(examined, request_for(place));
+  if (place.is_disk() && examined.is_empty()) ExamineEmptiedDisk(examined, request_for(place));
   return examined;
 }
 

@@ -10,23 +10,6 @@ bool IsOneCell(char32_t c) {
          (c >= 0x2500 && c <= 0x259F);
 }
 
-// One character off the front; U'?' for a broken sequence, of which one byte is dropped.
-char32_t TakeCharacter(std::string_view& text) {
-  const auto first = static_cast<unsigned char>(text[0]);
-  // Its first byte begins with as many ones as there are bytes; with none when it is the only one.
-  const int ones = std::countl_one(first);
-  const auto length = static_cast<std::size_t>(std::max(ones, 1));
-  char32_t value = first & (0xFFU >> static_cast<unsigned>(ones));
-  bool whole = first < 0x80 || (first >= 0xC2 && first < 0xF5 && length <= text.size());
-  for (std::size_t i = 1; whole && i < length; ++i) {
-    const auto next = static_cast<unsigned char>(text[i]);
-    whole = (next & 0xC0U) == 0x80;
-    value = (value << 6U) | (next & 0x3FU);
-  }
-  text.remove_prefix(whole ? length : 1);
-  return whole ? value : U'?';
-}
-
 Style StyleOf(std::string_view label, bool is_safe_to_boot) {
   constexpr std::pair<std::string_view, Style> kStyles[] = {
       {"WARNING", Style::kBad},    {"corrupt", Style::kBad},      {"at risk", Style::kWarn},
@@ -47,7 +30,7 @@ std::u32string ToCells(std::string_view utf8) {
   std::u32string cells;
   cells.reserve(utf8.size());
   while (!utf8.empty()) {
-    const char32_t c = TakeCharacter(utf8);
+    const char32_t c = TakeCharacter(utf8).value_or(U'?');
     cells.push_back(IsOneCell(c) ? c : U'?');
   }
   return cells;

@@ -100,20 +100,6 @@ std::optional<Bytes> ParseBase64(std::string_view text) {
   return bytes;
 }
 
-std::string Printable(ByteView bytes, std::size_t limit) {
-  std::string text;
-  for (std::byte b : bytes) {
-    if (text.size() >= limit) return text + "...";
-    const auto value = std::to_integer<unsigned>(b);
-    if (value >= 0x20 && value < 0x7f) {
-      text.push_back(static_cast<char>(value));
-    } else {
-      text += fmt::format("\\x{:02x}", value);
-    }
-  }
-  return text;
-}
-
 namespace {
 
 std::string_view CodeOf(int errno_value) {
@@ -162,16 +148,6 @@ std::unexpected<Error> FailErrno(std::string_view operation, std::string_view ob
   return Fail(errno_value == ENOSPC ? ErrorKind::kRefused : ErrorKind::kOther, CodeOf(errno_value),
               fmt::format("{} {}: {}", operation, object, reason),
               forbidden ? "run the command as root, for example with sudo" : "");
-}
-
-std::string ShellWord(std::string_view word) {
-  const bool plain = word.find_first_not_of(
-                         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
-                         "0123456789-_=+.,:/@%") == std::string::npos;
-  if (plain && !word.empty()) return std::string(word);
-  std::string quoted = "'";
-  for (const char c : word) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return quoted + "'";
 }
 
 std::vector<std::string> Wrapped(std::string_view text, std::size_t width) {

@@ -94,13 +94,21 @@ std::optional<Bytes> ParseBase64(std::string_view text);
 // The same into memory of the caller's, at least as long as the text; gives how much there is.
 std::optional<std::size_t> DecodeBase64(std::string_view text, std::span<std::byte> into);
 
-// Text from a disk for a message: control and non-ASCII bytes as \xNN, at most `limit` characters.
-std::string Printable(ByteView bytes, std::size_t limit = 120);
-inline std::string Printable(std::string_view text, std::size_t limit = 120) {
-  return Printable(AsBytes(text), limit);
+// Text from a disk, the network or a user stays raw until it becomes part of a sentence or of a
+// command. The results of these functions are only for printing.
+
+// For a sentence. Valid UTF-8 stays as it is. Control characters, invisible characters and other
+// bytes become \xNN. After `limit` characters, "..." stands for the rest.
+std::string Printable(std::string_view text, std::size_t limit = 120);
+inline std::string Printable(ByteView bytes, std::size_t limit = 120) {
+  return Printable(AsText(bytes), limit);
 }
-// As one word of a command that somebody copies into a shell.
+// The same without a limit.
+std::string Escaped(std::string_view text);
+// For a command: a word from which the shell makes exactly these bytes, and which is safe to print.
+// No argument can have a zero byte, so the word for such text makes the shell refuse the command.
 std::string ShellWord(std::string_view word);
+inline bool CanBeArgument(std::string_view text) { return !text.contains('\0'); }
 // Lines of at most `width` characters, broken at blanks; a longer word has a line of its own.
 std::vector<std::string> Wrapped(std::string_view text, std::size_t width);
 

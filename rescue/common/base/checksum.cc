@@ -89,6 +89,13 @@ std::uint32_t Crc32c(std::uint32_t crc, ByteView bytes) {
   return ~state;
 }
 
+// A CRC is linear, so the first one only has to pass through as many zeros as the second part has bytes.
+std::uint32_t CombineCrc32c(std::uint32_t first, std::uint32_t second, std::uint64_t second_size) {
+  static constexpr std::array<std::byte, kLaneBytes> kZeros{};
+  for (; second_size >= kLaneBytes; second_size -= kLaneBytes) first = ShiftByLane(first);
+  return ~Crc32c(~first, ByteView(kZeros).first(second_size)) ^ second;
+}
+
 std::uint64_t Fnv1a64(ByteView bytes) {
   std::uint64_t hash = 0xcbf29ce484222325;  // FNV offset basis
   for (std::byte b : bytes) {

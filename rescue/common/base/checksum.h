@@ -11,6 +11,9 @@ namespace rescue {
 // crc32.Update does with crc32.MakeTable(crc32.Castagnoli).
 std::uint32_t Crc32c(std::uint32_t crc, ByteView bytes);
 
+// The CRC-32C of two parts in a row, from the CRC of each and the length of the second.
+std::uint32_t CombineCrc32c(std::uint32_t first, std::uint32_t second, std::uint64_t second_size);
+
 // FNV-1a, 64 bits (bbolt's meta checksum).
 std::uint64_t Fnv1a64(ByteView bytes);
 

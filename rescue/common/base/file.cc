@@ -12,6 +12,19 @@ Status FileSystem::Exchange(std::string_view first, std::string_view second) {
       "use a file system that supports an atomic exchange, such as ext4, XFS or Btrfs");
 }
 
+std::optional<std::vector<ByteRange>> FindDifferences(const std::optional<FileVersion>& one,
+                                                      const std::optional<FileVersion>& other) {
+  if (!one || !other || one->stamp != other->stamp) return std::nullopt;
+  std::vector<ByteRange> ranges = one->edited;
+  std::ranges::copy(other->edited, std::back_inserter(ranges));
+  return ranges;
+}
+
+bool IsSameVersion(const std::optional<FileVersion>& one, const std::optional<FileVersion>& other) {
+  const auto differences = FindDifferences(one, other);
+  return differences && differences->empty();
+}
+
 Result<Bytes> ReadExactly(const ReadableFile& file, std::uint64_t offset, std::uint64_t count) {
   // Checked before the allocation: the count may come from a damaged file.
   if (offset > file.size() || count > file.size() - offset) {

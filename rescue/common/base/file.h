@@ -60,6 +60,26 @@ struct ByteRange {
   bool operator==(const ByteRange&) const = default;
 };
 
+// Identifies the content of a file, so that what was read from it need not be read again. It does
+// not tell disks apart, so only versions from the same place may be compared.
+struct FileVersion {
+  // Every write changes it.
+  struct Stamp {
+    std::uint64_t inode = 0;
+    std::uint64_t size = 0;
+    TimeNs changed = 0;
+
+    bool operator==(const Stamp&) const = default;
+  };
+  Stamp stamp;
+  std::vector<ByteRange> edited = {};  // where the content may differ from the stamped file's
+};
+
+// Returns the ranges outside of which two versions are equal, or nullopt if that is not known.
+std::optional<std::vector<ByteRange>> FindDifferences(const std::optional<FileVersion>& one,
+                                                      const std::optional<FileVersion>& other);
+bool IsSameVersion(const std::optional<FileVersion>& one, const std::optional<FileVersion>& other);
+
 class ReadableFile {
  public:
   virtual ~ReadableFile() = default;
@@ -80,8 +100,31 @@ class ReadableFile {
   virtual int descriptor() const { return -1; }
   // How many threads may call ReadAt at the same time, and are done sooner for it.
   virtual unsigned CountReaders() const { return 1; }
+  // The version of the content that later reads return; nullopt if it is not known.
+  virtual std::optional<FileVersion> version() const { return std::nullopt; }
+  // A hint that lets a disk fetch the range in few requests. It never fails.
+  virtual void WillRead(const ByteRange& /*range*/) const {}
   // Fills `into` from `offset`; the count is short only at the end of the file.
   virtual Result<std::size_t> ReadAt(std::uint64_t offset, std::span<std::byte> into) const = 0;
+};
+
+// The base of a wrapper that changes only how a file is read.
+class ForwardingFile : public ReadableFile {
+ public:
+  explicit ForwardingFile(std::unique_ptr<ReadableFile> base) : base_(std::move(base)) {}
+
+  std::uint64_t size() const override { return base_->size(); }
+  std::uint64_t allocated() const override { return base_->allocated(); }
+  std::uint64_t unallocated(std::uint64_t offset, std::uint64_t length) const override {
+    return base_->unallocated(offset, length);
+  }
+  std::vector<ByteRange> destroyed() const override { return base_->destroyed(); }
+  int descriptor() const override { return base_->descriptor(); }
+  std::optional<FileVersion> version() const override { return base_->version(); }
+  void WillRead(const ByteRange& range) const override { base_->WillRead(range); }
+
+ protected:
+  const std::unique_ptr<ReadableFile> base_;
 };
 
 // Memory to read a large file into, piece by piece. A large Bytes begins 16 bytes into a page, and

@@ -2,7 +2,6 @@
 
 #include <dirent.h>
 #include <fcntl.h>
-#include <linux/fiemap.h>
 #include <linux/fs.h>
 #include <linux/magic.h>
 #include <linux/openat2.h>
@@ -10,20 +9,18 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
-#include <sys/uio.h>
 #include <sys/vfs.h>
 #include <sys/xattr.h>
 
 #include <climits>
 #include <cstdio>
-#include <thread>
+#include "rescue/common/base/real_file.h"
 
 namespace rescue {
 namespace {
 
 constexpr std::uint32_t kPermissionBits = 07777;
 constexpr std::size_t kMaxXattrs = 65536;  // XATTR_LIST_MAX, XATTR_SIZE_MAX (linux/limits.h)
-constexpr std::uint64_t kStatBlock = 512;  // of st_blocks, stat(3type)
 constexpr std::string_view kSelinuxLabel = "security.selinux";
 // A FIFO in place of a file must not hang us; it changes nothing for files.
 constexpr int kToAttributes = O_RDONLY | O_NOFOLLOW | O_NONBLOCK;
@@ -62,87 +59,6 @@ FileType TypeOf(mode_t mode) {
   if (S_ISDIR(mode)) return FileType::kDirectory;
   if (S_ISLNK(mode)) return FileType::kSymlink;
   return FileType::kOther;
-}
-
-class RealFile final : public ReadableFile {
- public:
-  RealFile(UniqueFd fd, const struct stat& status, std::string name)
-      : fd_(std::move(fd)),
-        size_(static_cast<std::uint64_t>(status.st_size)),
-        allocated_(static_cast<std::uint64_t>(status.st_blocks) * kStatBlock),
-        name_(std::move(name)) {}
-
-  int descriptor() const override { return fd_.get(); }
-  std::uint64_t size() const override { return size_; }
-  std::uint64_t allocated() const override { return allocated_; }
-  std::uint64_t unallocated(std::uint64_t offset, std::uint64_t length) const override;
-  unsigned CountReaders() const override;
-
-  Result<std::size_t> ReadAt(std::uint64_t offset, std::span<std::byte> into) const override {
-    const ssize_t got = ReadFromAt(fd_.get(), into, offset);
-    if (got < 0) return Errno("read", name_);
-    return static_cast<std::size_t>(got);
-  }
-
- private:
-  UniqueFd fd_;
-  std::uint64_t size_;
-  std::uint64_t allocated_;
-  std::string name_;
-};
-
-// Copying out of the page cache is work for processors; a disk is quickest with one reader, front to
-// back. A few places tell which of the two it is.
-unsigned RealFile::CountReaders() const {
-  constexpr std::uint64_t kWorthThreads = 32 * kMiB;
-  constexpr std::uint64_t kPlaces = 8;
-  constexpr unsigned kMostReaders = 4;
-  if (size_ < kWorthThreads) return 1;
-  for (std::uint64_t i = 0; i < kPlaces; ++i) {
-    std::byte byte{};
-    const iovec into{&byte, 1};
-    // Not at the end: etcd lets its files grow ahead of what it writes.
-    const auto at = static_cast<off_t>(size_ / (kPlaces + 2) * (i + 1));
-    if (::preadv2(fd_.get(), &into, 1, at, RWF_NOWAIT) != 1) return 1;
-  }
-  return std::clamp(std::thread::hardware_concurrency(), 1U, kMostReaders);
-}
-
-// The first piece of the kernel's map of a file that reaches into a range; of length 0 when there
-// is none. Nothing when the file system keeps no such map. Preallocated blocks, and those that wait
-// for their place, are in the map, holes are not (SEEK_HOLE takes preallocated ones for holes).
-// Documentation/filesystems/fiemap.rst
-std::optional<fiemap_extent> FirstExtent(int fd, std::uint64_t offset, std::uint64_t length) {
-  alignas(fiemap) std::array<std::byte, sizeof(fiemap) + sizeof(fiemap_extent)> request{};
-  fiemap head{};
-  head.fm_start = offset;
-  head.fm_length = length;
-  head.fm_extent_count = 1;
-  std::memcpy(request.data(), &head, sizeof(head));
-  if (::ioctl(fd, FS_IOC_FIEMAP, request.data()) != 0) return std::nullopt;
-  std::memcpy(&head, request.data(), sizeof(head));
-  fiemap_extent extent{};
-  if (head.fm_mapped_extents > 0) {
-    std::memcpy(&extent, request.data() + sizeof(head), sizeof(extent));
-  }
-  return extent;
-}
-
-std::uint64_t RealFile::unallocated(std::uint64_t offset, std::uint64_t length) const {
-  std::uint64_t missing = 0;
-  const std::uint64_t end = offset + length;
-  for (std::uint64_t at = offset; at < end;) {
-    const auto extent = FirstExtent(fd_.get(), at, end - at);
-    if (!extent) return 0;
-    const std::uint64_t first = std::clamp<std::uint64_t>(extent->fe_logical, at, end);
-    const std::uint64_t last =
-        std::clamp<std::uint64_t>(extent->fe_logical + extent->fe_length, first, end);
-    if (last == first) return missing + (end - at);
-    missing += first - at;
-    if ((extent->fe_flags & FIEMAP_EXTENT_SHARED) != 0) missing += last - first;
-    at = last;
-  }
-  return missing;
 }
 
 Result<std::map<std::string, Bytes>> ReadXattrs(int fd, std::string_view path) {
@@ -290,7 +206,7 @@ Result<std::unique_ptr<ReadableFile>> RealFileSystem::Open(std::string_view path
     return Fail(ErrorKind::kDataDamaged, "not-a-file",
                 fmt::format("open {}: not a regular file", Printable(path)));
   }
-  return std::make_unique<RealFile>(std::move(fd), st, std::string(path));
+  return MakeRealFile(std::move(fd), st, std::string(path));
 }
 
 Result<FileStatus> RealFileSystem::Stat(std::string_view path) const {

@@ -28,6 +28,12 @@ std::vector<std::string> WordsOf(std::string_view text);
 // Of ASCII letters.
 std::string LowerCase(std::string text);
 
+// Removes the first character from `text`, which must not be empty. If that is not valid UTF-8, it
+// removes one byte and returns nullopt.
+std::optional<char32_t> TakeCharacter(std::string_view& text);
+// ShellWord's $'...' form, with every byte outside of printable ASCII as \xNN.
+std::string EscapedShellWord(std::string_view word);
+
 // A character's bytes, for what has to stay in secret memory, too; gives how many.
 inline constexpr std::size_t kLongestCharacter = 4;
 std::size_t EncodeUtf8(char32_t character, std::span<std::byte> into);

@@ -34,19 +34,11 @@ struct WatchedView::Watch {
 
 namespace {
 
-class WatchedFile final : public ReadableFile {
+class WatchedFile final : public ForwardingFile {
  public:
   WatchedFile(std::unique_ptr<ReadableFile> base, std::string path,
               std::shared_ptr<WatchedView::Watch> watch)
-      : base_(std::move(base)), path_(std::move(path)), watch_(std::move(watch)) {}
-
-  std::uint64_t size() const override { return base_->size(); }
-  std::uint64_t allocated() const override { return base_->allocated(); }
-  std::uint64_t unallocated(std::uint64_t offset, std::uint64_t length) const override {
-    return base_->unallocated(offset, length);
-  }
-  std::vector<ByteRange> destroyed() const override { return base_->destroyed(); }
-  int descriptor() const override { return base_->descriptor(); }
+      : ForwardingFile(std::move(base)), path_(std::move(path)), watch_(std::move(watch)) {}
 
   Result<std::size_t> ReadAt(std::uint64_t offset, std::span<std::byte> into) const override {
     auto got = (*watch_)([&] { return base_->ReadAt(offset, into); });
@@ -60,7 +52,6 @@ class WatchedFile final : public ReadableFile {
   }
 
  private:
-  std::unique_ptr<ReadableFile> base_;
   std::string path_;
   std::shared_ptr<WatchedView::Watch> watch_;
 };

@@ -56,6 +56,21 @@ class OverlayFile final : public ReadableFile {
       : base_(std::move(base)), content_(std::move(content)), size_(size) {}
 
   std::uint64_t size() const override { return size_; }
+  void WillRead(const ByteRange& range) const override {
+    if (base_) base_->WillRead(range);
+  }
+
+  std::optional<FileVersion> version() const override {
+    auto version = base_ ? base_->version() : std::nullopt;
+    if (!version) return std::nullopt;
+    for (const auto& [offset, bytes] : content_->pieces) {
+      version->edited.push_back({offset, bytes.size()});
+    }
+    const std::uint64_t kept = std::min(content_->base_limit, base_->size());
+    const std::uint64_t end = std::max(size_, base_->size());
+    if (kept < end) version->edited.push_back({kept, end - kept});
+    return version;
+  }
 
   Result<std::size_t> ReadAt(std::uint64_t offset, std::span<std::byte> into) const override {
     if (offset >= size_) return std::size_t{0};

@@ -4,6 +4,7 @@
 #include "rescue/etcd/backup/past.h"
 #include "rescue/etcd/bolt/database.h"
 #include "rescue/etcd/mvcc/key_record.h"
+#include "rescue/etcd/mvcc/key_outline.h"
 
 namespace rescue::backup {
 namespace {
@@ -75,7 +76,7 @@ class Follower {
   Status LearnKeys(const ReadableFile& base) {
     if (base.size() > kMostKnown) return {};
     ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(base));
-    RETURN_IF_ERROR(etcd::ForEachKeyRecord(database, [&](const etcd::KeyRecord& record) {
+    RETURN_IF_ERROR(etcd::ForEachKeyOutline(database, {}, [&](const etcd::KeyOutline& record) {
       if (!record.key.empty()) {
         const std::uint64_t key = HashOf(AsText(record.key));
         keys_.Set(keys_.Find(key), {key, LifeOf(record.create_revision, record.version)});

@@ -6,7 +6,7 @@
 namespace rescue::backup {
 namespace {
 
-// The newest common revisions are read first, and then eight times as many. Older ones matter only
+// The newest common revisions are read first, and then twice as many. Older ones matter only
 // where compactions have removed the newer ones.
 constexpr std::uint64_t kFirstRevisions = 64;
 constexpr std::uint64_t kMaxRevisions = 300'000;
@@ -23,8 +23,15 @@ Result<etcd::KeyIndex> ReadRevisions(const bolt::Database& database, std::uint64
     if (record) builder.Add(AsText(record->key), record->revision.main, etcd::StateOf(*record));
     return true;
   };
-  const auto first = etcd::EncodeRevision({after + 1, 0});
-  if (bucket) RETURN_IF_ERROR(bucket->ForEach(add, ByteView(first).first(etcd::kRevisionSize)));
+  const auto add_outline = [&](const etcd::KeyOutline& record) {
+    builder.Add(AsText(record.key), record.revision.main, etcd::StateOf(record));
+    return true;
+  };
+  const etcd::OutlineRequest request{.first = after + 1, .last = last, .value_crc = true};
+  if (bucket && !etcd::SweepOutlines(*bucket, request, add_outline).is_finished) {
+    builder = {};
+    RETURN_IF_ERROR(bucket->ForEach(add, etcd::StartOfRevision(after + 1)));
+  }
   etcd::KeyIndex index = std::move(builder).Finish(last, bounds.compacted);
   index.complete_shards = 0;
   index.objects_after = index.heartbeats_after = after;
@@ -67,7 +74,7 @@ Result<Kinship> FindKinship(const bolt::Database& one, const bolt::Database& oth
   ASSIGN_OR_RETURN(const auto ours, etcd::ReadRevisionBounds(one));
   ASSIGN_OR_RETURN(const auto theirs, etcd::ReadRevisionBounds(other));
   const std::uint64_t end = std::min(ours.latest, theirs.latest);
-  for (std::uint64_t count = kFirstRevisions; count < kMaxRevisions; count *= 8) {
+  for (std::uint64_t count = kFirstRevisions; count < kMaxRevisions; count *= 2) {
     ASSIGN_OR_RETURN(const auto match, MatchRevisions(one, other, etcd::Excess(end, count), end));
     if (match.different) return FindOrigin(one, other, end);
     if (match.identical > 0 || count >= end) break;

@@ -72,12 +72,26 @@ Result<CheckReport> Check(const ReadableFile& file, const CheckOptions& options)
   report.problem = std::move(chosen.problem);
   report.pages = meta.high_water_mark;
 
-  PageTable table(meta.high_water_mark);
+  const auto earlier = options.earlier != nullptr ? options.earlier->survey : nullptr;
+  const bool is_alike =
+      earlier && earlier->page_size == meta.page_size && earlier->records == options.records;
+  const auto version = file.version();
+  const auto edits = is_alike ? FindDifferences(earlier->version, version) : std::nullopt;
+  PageTable table = edits ? PageTable(earlier->table, report.pages) : PageTable(report.pages);
   const ReadableFile* const surveyed = options.first_pass != nullptr ? options.first_pass : &file;
-  RETURN_IF_ERROR(Survey(*surveyed, meta, options, table));
+  RETURN_IF_ERROR(edits ? SurveyEdits(*surveyed, meta, options, *edits, earlier->table.pages(), table) : Survey(*surveyed, meta, options, table));
   VerifyTree(file, options, table, report);
   RETURN_IF_ERROR(VerifyFreelist(file, options, table, report));
   CountPages(table, options, report);
+
+  // Reading may have revealed destroyed sectors, which are part of the version.
+  if (version) report.version = file.version();
+  if (edits) {
+    report.survey = earlier;
+  } else if (report.version && options.keeps_survey) {
+    report.survey = std::make_shared<const PageSurvey>(
+        PageSurvey{std::move(table), meta.page_size, options.records, report.version});
+  }
   return report;
 }
 

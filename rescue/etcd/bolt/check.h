@@ -62,6 +62,9 @@ struct BucketStatistics {
   std::uint64_t depth = 0;           // levels of pages; 0 for an inline bucket
 };
 
+// The summaries of all pages. With them, the check of an edited file reads only the edited pages.
+struct PageSurvey;
+
 struct CheckReport {
   Meta meta;                           // the one that was checked
   std::optional<MetaProblem> problem;  // of the other one
@@ -84,6 +87,8 @@ struct CheckReport {
   // Free pages that cannot be read. etcd itself never looks at them, but a snapshot, which every
   // new member starts from, is the whole file.
   std::vector<PageRun> unreadable_free;
+  std::optional<FileVersion> version;  // of the file
+  std::shared_ptr<const PageSurvey> survey;
 
   bool clean() const { return problem_count == 0; }
 };
@@ -95,6 +100,9 @@ struct CheckOptions {
   const ReadableFile* first_pass = nullptr;
   // Read every record, too, in the same pass.
   const RecordRules* records = nullptr;
+  // A report on another version of the same file.
+  const CheckReport* earlier = nullptr;
+  bool keeps_survey = false;  // in the report, at up to 64 bytes for each page
   std::optional<int> slot{};       // check what this meta page shows instead of the newest
   std::size_t max_problems = 100;  // described; all are counted
   std::size_t max_buckets = 1000;  // with statistics of their own; all are checked

@@ -3,6 +3,7 @@
 #include <future>
 
 #include "rescue/etcd/bolt/page.h"
+#include "rescue/common/base/activity.h"
 
 namespace rescue::bolt {
 
@@ -26,6 +27,15 @@ std::uint64_t HashKey(ByteView key) {
   if (!key.empty()) std::memcpy(&rest, key.data(), key.size());
   mix(rest);
   return hash;
+}
+
+PageTable::PageTable(const PageTable& other, std::uint64_t pages)
+    : summaries_(pages), children_(other.children_) {
+  constexpr auto kKept = static_cast<std::uint8_t>(~(PageSummary::kUsed | PageSummary::kListedFree));
+  for (std::uint64_t page = 0; page < std::min(pages, other.pages()); ++page) {
+    summaries_[page] = other[page];
+    summaries_[page].flags &= kKept;
+  }
 }
 
 std::uint64_t PackedKey::Hash() const {
@@ -73,23 +83,26 @@ constexpr std::uint64_t kRescan = 2;
 class Surveyor {
  public:
   Surveyor(const ReadableFile& file, const Meta& meta, const CheckOptions& options,
-           PageTable& table, unsigned part, unsigned parts)
+           PageTable& table, std::function<void(std::uint64_t bytes)> has_read)
       : file_(file),
         meta_(meta),
         options_(options),
         table_(table),
-        part_(part),
-        parts_(parts),
+        has_read_(std::move(has_read)),
         page_size_(meta.page_size),
         window_(std::max(kWindow, page_size_)),
         piece_(std::max(kPiece, page_size_)),
         end_(meta.high_water_mark * page_size_),
         memory_(static_cast<std::size_t>(std::min(window_ + piece_, end_))) {}
 
-  Status Run() {
-    std::uint64_t page = FirstPageOf(part_);
+  // Summarizes the pages from `first` up to `end`, apart from the meta pages.
+  Status Run(std::uint64_t first, std::uint64_t end) {
+    std::uint64_t page = std::max<std::uint64_t>(first, 2);
     start_ = filled_to_ = page * page_size_;
-    for (const std::uint64_t end = FirstPageOf(part_ + 1); page < end; ++page) {
+    part_end_ = end * page_size_;
+    unreadable_.clear();
+    for (; page < end; ++page) {
+      table_[page] = {};
       const std::uint64_t at = page * page_size_;
       if (at + page_size_ > filled_to_) RETURN_IF_ERROR(Slide(at, page_size_));
       if (unreadable_.erase(page) > 0) {
@@ -102,33 +115,24 @@ class Surveyor {
   }
 
  private:
-  // After the meta pages.
-  std::uint64_t FirstPageOf(unsigned part) const {
-    return std::max<std::uint64_t>(2, meta_.high_water_mark * part / parts_);
-  }
-
   // Forgets what lies before `at` and reads on until `needed` bytes from there are in memory, at
   // most one window.
   Status Slide(std::uint64_t at, std::uint64_t needed) {
     const auto keep = static_cast<std::size_t>(filled_to_ - at);
     std::memmove(buffer_.data(), buffer_.data() + (at - start_), keep);
     start_ = at;
-    while (at + needed > filled_to_) RETURN_IF_ERROR(ReadPiece());
+    while (at + needed > filled_to_) RETURN_IF_ERROR(ReadPiece(std::max(part_end_, at + needed)));
     return {};
   }
 
-  Status ReadPiece() {
-    const auto wanted = static_cast<std::size_t>(std::min(end_ - filled_to_, piece_));
+  Status ReadPiece(std::uint64_t limit) {
+    const auto wanted = static_cast<std::size_t>(std::min(limit - filled_to_, piece_));
     const std::span<std::byte> into(buffer_.data() + (filled_to_ - start_), wanted);
     const auto got = file_.ReadAt(filled_to_, into);
     if (got && *got != wanted) return Shorter();
     if (!got) RETURN_IF_ERROR(ReadPageByPage(into));
     filled_to_ += wanted;
-    if (filled_to_ - reported_ < kWindow) return {};
-    reported_ = filled_to_;
-    // The caller's own thread speaks for all: the others are about as far.
-    if (part_ == 0 && options_.progress)
-      options_.progress(std::min(filled_to_ * parts_, end_), end_);
+    if (has_read_) has_read_(wanted);
     return {};
   }
 
@@ -214,7 +218,7 @@ class Surveyor {
       summary.last = PackedKey(scan.last);
       return;
     }
-    const std::scoped_lock lock(table_.children_lock);
+    const std::scoped_lock lock(*table_.children_lock);
     summary.kind = table_.HasRoomFor(info.count) ? PageKind::kBranch : PageKind::kDeferred;
     if (summary.kind == PageKind::kDeferred) return;
     summary.SetWord(table_.children());
@@ -239,8 +243,7 @@ class Surveyor {
   const Meta& meta_;
   const CheckOptions& options_;
   PageTable& table_;
-  const unsigned part_;
-  const unsigned parts_;
+  const std::function<void(std::uint64_t bytes)> has_read_;
   const std::uint64_t page_size_;
   const std::uint64_t window_;
   const std::uint64_t piece_;
@@ -249,7 +252,7 @@ class Surveyor {
   const std::span<std::byte> buffer_ = memory_.bytes();
   std::uint64_t start_ = 0;      // file offset of the buffer's first byte
   std::uint64_t filled_to_ = 0;  // file offset after its last valid byte
-  std::uint64_t reported_ = 0;   // file offset of the last report
+  std::uint64_t part_end_ = 0;
   std::uint64_t rescanned_ = 0;
   std::set<std::uint64_t> unreadable_;  // pages in the buffer that are still ahead
 };
@@ -259,15 +262,54 @@ class Surveyor {
 Status Survey(const ReadableFile& file, const Meta& meta, const CheckOptions& options,
               PageTable& table) {
   const unsigned parts = file.CountReaders();
+  const std::uint64_t pages = meta.high_water_mark;
+  const std::uint64_t bytes = pages * meta.page_size;
+  Activity activity("checking the database", bytes);
+  std::atomic<std::uint64_t> done = 0;
+  std::uint64_t reported = 0;
   const auto survey = [&](unsigned part) {
-    return Surveyor(file, meta, options, table, part, parts).Run();
+    const auto has_read = [&](std::uint64_t count) {
+      activity.Reach(done += count);
+      // Only the caller's own thread may call back.
+      if (part != 0 || !options.progress || done - reported < kWindow) return;
+      reported = std::min(done.load(), bytes);
+      options.progress(reported, bytes);
+    };
+    return Surveyor(file, meta, options, table, has_read)
+        .Run(pages * part / parts, pages * (part + 1) / parts);
   };
   std::vector<std::future<Status>> others;  // each is waited for when it goes
   for (unsigned part = 1; part < parts; ++part) others.push_back(std::async(survey, part));
   RETURN_IF_ERROR(survey(0));
   for (auto& other : others) RETURN_IF_ERROR(other.get());
-  const std::uint64_t bytes = meta.high_water_mark * meta.page_size;
   if (options.progress) options.progress(bytes, bytes);
+  return {};
+}
+
+Status SurveyEdits(const ReadableFile& file, const Meta& meta, const CheckOptions& options,
+                   std::span<const ByteRange> edits, std::uint64_t earlier_pages, PageTable& table) {
+  const std::uint64_t pages = table.pages();
+  std::vector<bool> is_stale(pages);
+  const auto mark = [&](std::uint64_t first, std::uint64_t end) {
+    for (std::uint64_t page = first; page < std::min(end, pages); ++page) is_stale[page] = true;
+  };
+  for (const ByteRange& edit : edits) {
+    mark(edit.offset / meta.page_size, (edit.end() + meta.page_size - 1) / meta.page_size);
+  }
+  // A page near the former end may have been invalid only because it continued beyond that.
+  if (pages > earlier_pages) {
+    mark(earlier_pages - std::min(earlier_pages, kWindow / meta.page_size), pages);
+  }
+  // A summary also covers the overflow pages.
+  for (std::uint64_t page = pages, next_edited = pages; page-- > 0;) {
+    if (is_stale[page] || table[page].kind == PageKind::kUnreadable) next_edited = page;
+    is_stale[page] = page + table[page].overflow >= next_edited;
+  }
+  Surveyor surveyor(file, meta, options, table, {});
+  for (std::uint64_t first = 0, end = 0; first < pages; first = ++end) {
+    while (end < pages && is_stale[end]) ++end;
+    if (end > first) RETURN_IF_ERROR(surveyor.Run(first, end));
+  }
   return {};
 }
 

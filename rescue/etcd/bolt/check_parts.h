@@ -111,6 +111,8 @@ class PageTable {
   static constexpr std::uint64_t kSpareChildren = std::uint64_t{1} << 20;
 
   explicit PageTable(std::uint64_t pages) : summaries_(pages) {}
+  // A copy with another number of pages, and without the marks that the verification has left.
+  PageTable(const PageTable& other, std::uint64_t pages);
 
   static std::uint64_t MemoryNeeded(std::uint64_t pages) {
     return pages * (sizeof(PageSummary) + sizeof(BranchEntry)) +
@@ -125,13 +127,21 @@ class PageTable {
     return children_.size() + children <= pages() + kSpareChildren;
   }
   std::uint64_t children() const { return children_.size(); }
-  std::mutex children_lock;  // for the threads of the first half
+  // For the threads of the first half.
+  std::unique_ptr<std::mutex> children_lock = std::make_unique<std::mutex>();
   void AddChild(std::uint64_t page, PackedKey key) { children_.emplace_back(page, key); }
   const BranchEntry& child(std::uint64_t index) const { return children_[index]; }
 
  private:
   std::vector<PageSummary> summaries_;
   std::deque<BranchEntry> children_;  // grows without copying what it holds
+};
+
+struct PageSurvey {
+  PageTable table;
+  std::uint64_t page_size = 0;
+  const RecordRules* records = nullptr;
+  std::optional<FileVersion> version;
 };
 
 // First half of the full check: one pass over the file in physical order, a summary for every page.
@@ -143,6 +153,10 @@ class PageTable {
 // ("bolt-page").
 Status Survey(const ReadableFile& file, const Meta& meta, const CheckOptions& options,
               PageTable& table);
+
+// Updates a copy of an earlier table, which had `earlier_pages`, after `edits` to the file.
+Status SurveyEdits(const ReadableFile& file, const Meta& meta, const CheckOptions& options,
+                   std::span<const ByteRange> edits, std::uint64_t earlier_pages, PageTable& table);
 
 // The stored list of free pages, when there is one. etcd stores none in any version from 3.4 to 3.7
 // (bbolt's option NoFreelistSync) and finds free pages by walking the tree, but a tool may have

@@ -2,6 +2,8 @@
 
 #include "rescue/etcd/bolt/meta.h"
 #include "rescue/etcd/bolt/page.h"
+#include "rescue/etcd/bolt/read_ahead.h"
+#include "rescue/common/base/activity.h"
 
 namespace rescue::bolt {
 namespace {
@@ -18,7 +20,7 @@ std::unexpected<Error> InBucket(Error error, const std::string& path) {
 // Walks one bucket's tree in key order, one page a level in memory.
 class Bucket::Cursor {
  public:
-  explicit Cursor(const Bucket& bucket) : bucket_(bucket) {}
+  explicit Cursor(const Bucket& bucket, bool shows_progress = false) : bucket_(bucket), shows_progress_(shows_progress) {}
 
   // To the first element whose key is not below `key`.
   Status Seek(ByteView key) {
@@ -52,7 +54,7 @@ class Bucket::Cursor {
   // The rest of this leaf, whose order was checked when it was loaded; false when `visit` has had
   // enough. It stays on the last element.
   Result<bool> VisitLeaf(const Visitor& visit) {
-    for (auto& [page, index] = levels_.back();; ++index) {
+    for (auto& [page, index, has_announced] = levels_.back();; ++index) {
       const Element element = page.At(index);
       auto both =
           Slice(page.held(), element.key_at, std::uint64_t{element.key_size} + element.value_size);
@@ -92,6 +94,7 @@ class Bucket::Cursor {
   struct Level {
     LoadedPage page;
     std::uint32_t index;
+    bool has_announced = false;
   };
 
   Status Push(std::uint64_t page) {
@@ -106,8 +109,26 @@ class Bucket::Cursor {
     if (loaded->count() == 0 && !levels_.empty()) {
       return DamagedPage(fmt::format("page {}: empty leaf page under a branch page", page));
     }
+    if (loaded->is_leaf()) NoteLeaf();
     levels_.push_back({*std::move(loaded), 0});
     return {};
+  }
+  // A walk that has passed some leaves will probably need all leaves of this branch.
+  void NoteLeaf() {
+    constexpr std::uint64_t kLeavesOfShortWalk = 4;
+    constexpr std::uint64_t kLeavesOfLongWalk = 256;
+    constexpr std::uint64_t kWholeBucket = 1'000'000'000;
+    if (++leaves_ <= kLeavesOfShortWalk || std::exchange(levels_.back().has_announced, true)) return;
+    ReadAhead(*bucket_.file_, bucket_.meta_.page_size, levels_.back().page.Children()).AnnounceAll();
+    if (leaves_ < kLeavesOfLongWalk || !shows_progress_) return;
+    if (!activity_) activity_.emplace("reading the keys", kWholeBucket);
+    std::uint64_t share = kWholeBucket;
+    std::uint64_t done = 0;
+    for (const Level& level : levels_) {
+      share /= level.page.count();
+      done += share * level.index;
+    }
+    activity_->Reach(done);
   }
   // To the child of the branch element that the last level stands on.
   Status Descend() { return Push(levels_.back().page.At(levels_.back().index).child); }
@@ -130,6 +151,9 @@ class Bucket::Cursor {
   }
 
   const Bucket& bucket_;
+  const bool shows_progress_;
+  std::optional<Activity> activity_;
+  std::uint64_t leaves_ = 0;  // that were loaded
   std::vector<Level> levels_;
   Bytes key_;  // of a page that is too long to be held
   Bytes value_;
@@ -202,7 +226,7 @@ Result<std::vector<std::string>> Bucket::Buckets() const {
 }
 
 Status Bucket::ForEach(const Visitor& visit, ByteView from) const {
-  Cursor cursor(*this);
+  Cursor cursor(*this, /*shows_progress=*/from.empty());
   auto status = cursor.Seek(from);
   Bytes previous;
   while (status && !cursor.at_end()) {

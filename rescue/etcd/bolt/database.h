@@ -68,6 +68,8 @@ class Bucket {
   // The last key and its value; nothing when the bucket is empty. Reads one page a level.
   Result<std::optional<std::pair<Bytes, Bytes>>> Last() const;
 
+  const ReadableFile& file() const { return *file_; }
+  const Meta& meta() const { return meta_; }
   // 0 for a bucket that lies inside its parent's value.
   std::uint64_t root_page() const { return root_page_; }
   std::uint64_t sequence() const { return sequence_; }

@@ -1,4 +1,6 @@
 #include "rescue/etcd/bolt/leaves.h"
+#include "rescue/etcd/bolt/read_ahead.h"
+#include "rescue/common/base/activity.h"
 
 namespace rescue::bolt {
 namespace {
@@ -112,7 +114,11 @@ Status ForEachInFileOrder(const ReadableFile& file, const Meta& meta, const Buck
   Bytes value_space;
   while (!level.empty()) {
     std::ranges::sort(level);
+    ReadAhead ahead(file, meta.page_size, level);
+    Activity activity("reading the keys", level.size());
     for (const std::uint64_t number : std::exchange(level, {})) {
+      ahead.Reach(number);
+      activity.Advance();
       ASSIGN_OR_RETURN(const auto page, LoadSlot(file, meta, {number, {}, {}}));
       if (!page || is_seen[number] || level.size() > meta.high_water_mark) {
         return DamagedPage(fmt::format("page {} is corrupt", number));

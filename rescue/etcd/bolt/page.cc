@@ -187,6 +187,12 @@ Element LoadedPage::At(std::uint32_t index) const {
   return DecodeElement(ByteView(*bytes_).subspan(sizeof(PageHeader)), index, is_leaf());
 }
 
+std::vector<std::uint64_t> LoadedPage::Children() const {
+  std::vector<std::uint64_t> children(count());
+  for (std::uint32_t i = 0; i < count(); ++i) children[i] = At(i).child;
+  return children;
+}
+
 Result<ByteView> LoadedPage::Piece(std::uint64_t at, std::uint64_t size, Bytes& scratch) const {
   if (const auto slice = Slice(*bytes_, at, size)) return *slice;
   ASSIGN_OR_RETURN(scratch, ReadExactly(*file_, offset_ + at, size));

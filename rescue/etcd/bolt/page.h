@@ -184,6 +184,7 @@ class LoadedPage {
   ByteView held() const { return *bytes_; }  // of the page, from its start on
 
   Element At(std::uint32_t index) const;  // index < count()
+  std::vector<std::uint64_t> Children() const;  // of a branch
   // The views are good as long as this page and `scratch` are.
   Result<ByteView> Key(std::uint32_t index, Bytes& scratch) const;
   Result<ByteView> Value(std::uint32_t index, Bytes& scratch) const;

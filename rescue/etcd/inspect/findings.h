@@ -12,6 +12,7 @@
 #include "rescue/etcd/mvcc/backend.h"
 #include "rescue/etcd/raftlog/log.h"
 #include "rescue/etcd/raftlog/snap.h"
+#include "rescue/etcd/inspect/data_version.h"
 
 namespace rescue::etcd {
 
@@ -83,15 +84,21 @@ struct NodeEtcd {
   struct Owner {
     std::uint32_t uid = 0;
     std::uint32_t gid = 0;
+
+ bool operator==(const Owner&) const = default;
   };
   std::optional<Owner> owner = {};  // gets the files that would otherwise be root's
   // What etcd calls itself if no option and no old data say so.
   std::string name = {};
   std::vector<std::string> peer_urls = {};
+
+  bool operator==(const NodeEtcd&) const = default;
 };
 
 struct Findings {
   NodeEtcd node;
+  // Of the files, if these findings may be used again as long as that stays the same.
+  std::optional<DataVersion> version;
 
   // What could not be read: everything below may be wrong. Only where that was asked for
   // (InspectOptions::partial).
@@ -225,6 +232,9 @@ struct InspectOptions {
   // (recovery.h). The default is `check_backend`.
   std::optional<bool> recover = {};
   NodeEtcd node = {};
+  // Findings of the same directory on the same disk, with or without edits. Whatever has not changed
+  // since then is not read again.
+  const Findings* earlier = nullptr;
 };
 
 // `data` is rooted at the data directory. Missing or damaged parts are findings, not errors; fails

@@ -11,13 +11,11 @@
 #include "rescue/etcd/inspect/read_progress.h"
 #include "rescue/etcd/inspect/recovery.h"
 #include "rescue/etcd/mvcc/record_check.h"
+#include "rescue/common/base/activity.h"
+#include "rescue/etcd/inspect/inspect_entries.h"
 
 namespace rescue::etcd {
 namespace {
-
-// Members publish their attributes in entries of a few hundred bytes; larger ones at or below the
-// consistent index are data that the backend already has.
-constexpr std::uint64_t kLargestMembershipEntry = 4 * kKiB;
 
 constexpr std::size_t kMostProblems = 1000;
 
@@ -79,6 +77,16 @@ void CheckBackend(const FileView& data, const FileView& unwatched, const Inspect
   const auto file = data.Open(findings.backend_path);
   const auto first_pass = unwatched.Open(findings.backend_path);
   bolt::CheckOptions check_options;
+  if (options.earlier != nullptr && options.earlier->check && file) {
+    const bolt::CheckReport& earlier = *options.earlier->check;
+    if (earlier.meta == findings.backend->meta && earlier.unreadable_free.empty() &&
+        IsSameVersion(earlier.version, (*file)->version())) {
+      findings.check = earlier;
+      return;
+    }
+    check_options.earlier = &earlier;
+  }
+  check_options.keeps_survey = true;
   if (first_pass) check_options.first_pass = first_pass->get();
   check_options.records = &kRecordRules;
   check_options.max_problems = kMostProblems;
@@ -152,67 +160,6 @@ std::vector<std::uint64_t> InspectSnaps(const FileView& data, Findings& findings
   }
   for (const auto& name : listing->foreign) note(name, "not an etcd file");
   return std::move(listing->database_indexes);
-}
-
-void NoteRequest(const raftlog::Entry& entry, bool in_tail, Findings& findings) {
-  const auto request = DecodeRequest(entry.data);
-  if (!request) {
-    if (!in_tail) return;
-    ++findings.tail.undecodable;
-    findings.tail.write_indexes.push_back(entry.index);
-    return;
-  }
-  if (request->v2_key) findings.v2_keys_in_log = true;
-  if (request->v2_request) findings.last_v2_request = entry.index;
-  if (request->published) findings.published.push_back({entry.index, *request->published});
-  if (!request->cluster_version.empty()) {
-    findings.log_was_downgraded =
-        findings.log_was_downgraded ||
-        MinorOf(request->cluster_version) < MinorOf(findings.log_cluster_version);
-    findings.log_cluster_version = request->cluster_version;
-  }
-  findings.oldest_writer = std::max(findings.oldest_writer, request->oldest_writer);
-  if (request->alarm && !in_tail) {
-    std::erase(findings.applied_alarms, request->alarm->alarm);
-    if (request->alarm->activate) findings.applied_alarms.push_back(request->alarm->alarm);
-  }
-  if (!in_tail) return;
-  if (request->downgrade) findings.tail_downgrade = request->downgrade;
-  ++findings.tail.requests[request->kind];
-  if (request->MayWrite()) {
-    ++findings.tail.may_write;
-    findings.tail.write_indexes.push_back(entry.index);
-  }
-  if (request->alarm) findings.alarm_requests.push_back({entry.index, *request->alarm});
-}
-
-Status InspectEntries(const FileView& data, Findings& findings) {
-  const raftlog::Log& log = *findings.log;
-  const std::uint64_t ci = findings.ConsistentIndex();
-  // A v2 request of any size stops an upgrade to etcd 3.6.
-  const bool is_upgrade = findings.node.minor >= 3006 && findings.MinorVersion() < 3006;
-  raftlog::EntryReader reader(data, log);
-  for (const auto& ref : log.entries) {
-    const bool in_tail = ref.index > ci;
-    if (in_tail) {
-      ++findings.tail.entries;
-      if (ref.index > findings.CommitIndex()) ++findings.tail.above_commit;
-    }
-    const bool changes_members = ref.type != raftlog::EntryType::kNormal;
-    if (!in_tail && ref.has_request()) ++findings.applied_requests;
-    if (!changes_members && !in_tail &&
-        (ref.data_size == 0 || (ref.data_size > kLargestMembershipEntry && !is_upgrade))) {
-      continue;
-    }
-    ASSIGN_OR_RETURN(const auto entry, reader.Read(ref));
-    if (changes_members) {
-      findings.conf_changes.push_back(ReadConfChange(entry));
-    } else {
-      NoteRequest(entry, in_tail, findings);
-    }
-  }
-  MarkRefusedChanges(findings);
-  return {};
 }
 
 // People copy an older member/ over the current one, which leaves the newer .snap files behind.
@@ -344,7 +291,9 @@ Result<Findings> InspectFiles(const FileView& data, const FileView& unwatched,
   Keep(ReadBackend(data, kBackendPath), findings.backend, findings.backend_error);
   const auto received = InspectSnaps(data, findings);
   const ReadProgress progress(data, options, findings.backend);
-  Keep(raftlog::ReadLog(progress, kLogDirectory), findings.log, findings.log_error);
+  raftlog::ReadOptions reading{.is_routine = IsRoutineRequest};
+  if (options.earlier != nullptr && options.earlier->log) reading.earlier = &*options.earlier->log;
+  Keep(raftlog::ReadLog(progress, kLogDirectory, reading), findings.log, findings.log_error);
   if (findings.log) std::ranges::copy(findings.log->notes, std::back_inserter(findings.notes));
   PreferReceivedBackend(data, received, findings);
   CheckBackend(data, unwatched, progress.AfterWal(), findings);
@@ -399,9 +348,31 @@ Result<Findings> InspectAndRecover(const FileView& data, const FileView& unwatch
   thorough.check_backend = true;
   thorough.checked = nullptr;
   return RecoverDatabase(
-      data, unwatched, std::move(found), [&](edit::EditList edits, Recovery recovery) {
+      data, unwatched, std::move(found), [&](const Findings& earlier, edit::EditList edits, Recovery recovery) {
+thorough.earlier = &earlier;
         return InspectAmended(data, unwatched, thorough, std::move(edits), std::move(recovery));
       });
+}
+
+bool IsFullInspection(const InspectOptions& options) {
+  return options.check_backend && options.recover.value_or(true);
+}
+
+bool AreEarlierFindingsCurrent(const FileView& data, const InspectOptions& options) {
+  const Findings* const earlier = options.earlier;
+  return earlier != nullptr && earlier->version && IsFullInspection(options) &&
+         earlier->node == options.node && earlier->version == ReadDataVersion(data, earlier->log);
+}
+
+// `before` was read before the inspection.
+void PrepareForReuse(const FileView& data, const std::optional<DataVersion>& before,
+                     Findings& findings) {
+  auto& check = findings.check;
+  // Only the repair of a corrupt database needs further checks.
+  if (check && check->clean() && findings.amends.empty()) check->survey.reset();
+  if (!before || findings.Unknown() != nullptr || (check && !check->unreadable_free.empty())) return;
+  auto after = ReadDataVersion(data, findings.log);
+  if (after && after->files == before->files) findings.version = std::move(after);
 }
 
 }  // namespace
@@ -503,10 +474,17 @@ std::string FindCorruptStructure(const Findings& findings) {
 }
 
 Result<Findings> Inspect(const FileView& data, const InspectOptions& options) {
+  if (AreEarlierFindingsCurrent(data, options)) return *options.earlier;
+  const Activity activity("inspecting the data");
+  const auto before = IsFullInspection(options) ? ReadDataVersion(data, {}) : std::nullopt;
+  InspectOptions usable = options;
+  // After a read error, nothing is known.
+  if (options.earlier != nullptr && options.earlier->Unknown() != nullptr) usable.earlier = nullptr;
   const WatchedView watched(data);
-  auto findings = InspectAndRecover(watched, data, options);
+  auto findings = InspectAndRecover(watched, data, usable);
   if (findings) NoteDestroyedValues(watched, *findings);
   const Status read = watched.WasRead();
+  if (read && findings) PrepareForReuse(data, before, *findings);
   if (read) return findings;
   if (!findings || !options.partial) return Fail(read.error());
   findings->read_error = read.error();

@@ -63,12 +63,6 @@ void SortWrites(std::span<KeyVersion> writes, std::vector<KeyVersion>& scratch) 
 
 }  // namespace
 
-KeyState StateOf(const KeyRecord& record) {
-  if (record.tombstone) return {};
-  return {record.create_revision, record.mod_revision, record.version, record.lease,
-          DigestOf(record.value)};
-}
-
 std::uint16_t KeyIndexBuilder::GroupOf(std::string_view key) {
   std::string_view directory = DirectoryOfKey(key);
   if (directory == directories_[last_group_]) return last_group_;

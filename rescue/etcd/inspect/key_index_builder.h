@@ -37,6 +37,5 @@ class KeyIndexBuilder {
   std::uint64_t bytes_in_range_ = 0;
 };
 
-KeyState StateOf(const KeyRecord& record);
 
 }  // namespace rescue::etcd

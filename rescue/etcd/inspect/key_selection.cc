@@ -5,6 +5,8 @@
 #include "rescue/etcd/kubernetes/object.h"
 #include "rescue/etcd/mvcc/key_filter.h"
 #include "rescue/etcd/mvcc/key_table.h"
+#include "rescue/common/base/activity.h"
+#include "rescue/etcd/bolt/read_ahead.h"
 
 namespace rescue::etcd {
 namespace {
@@ -25,7 +27,10 @@ class KeyTreeBuilder {
   void Add(const MergedRecord& it) {
     if (it.source.leaf != source_.leaf) Flush();
     if (it.source.leaf == nullptr) return Copy(it.record);
-    if (positions_.empty()) first_key_ = ToBytes(it.record.raw_key);
+    if (positions_.empty()) {
+      const auto key = EncodeRevision(it.record.revision);
+      first_key_ = ToBytes(ByteView(key).first(it.record.tombstone ? kTombstoneSize : kRevisionSize));
+    }
     source_ = it.source;
     positions_.push_back(it.position);
   }
@@ -46,7 +51,7 @@ class KeyTreeBuilder {
         positions_.size() == source.leaf->count) {
       tree_.AddLeafPage(source.leaf->page, std::move(first_key_));
     } else if (const auto content =
-                   ReadKeyLeaf(*source.file->file, source.file->meta.page_size, *source.leaf)) {
+                   source.Read()) {
       for (const std::uint32_t position : positions_) Copy(content->records[position].record);
     } else {
       status_ = Fail(content.error());
@@ -127,11 +132,53 @@ class OpenDoubts {
   bool is_complete_ = true;
 };
 
+// Finds out which values cannot be decoded. A value that is not in memory counts as intact until
+// ReadPending has read all such values, in the order of the file.
+class ValueDecoder {
+ public:
+  bool IsCorrupt(const MergedRecord& it) {
+    if (!it.value_digest) return kubernetes::IsCorrupt(it.record.value);
+    pending_[it.source.file].emplace_back(it.source.leaf, it.position);
+    return corrupt_.contains({it.source.leaf, it.position});
+  }
+
+  // Returns how many of them are corrupt.
+  Result<std::size_t> ReadPending() {
+    for (auto& [file, records] : std::exchange(pending_, {})) {
+      std::ranges::sort(records);  // The leaves are stored by page.
+      std::vector<std::uint64_t> pages;
+      pages.reserve(records.size());
+      for (const auto& [leaf, position] : records) pages.push_back(leaf->page);
+      bolt::ReadAhead ahead(*file->file, file->meta.page_size, std::move(pages));
+      Activity activity("decoding large values", records.size());
+      LeafInFile open{.file = file};
+      LeafContent content;
+      for (const auto& [leaf, position] : records) {
+        if (std::exchange(open.leaf, leaf) != leaf) {
+          ahead.Reach(leaf->page);
+          ASSIGN_OR_RETURN(content, open.Read());
+        }
+        if (kubernetes::IsCorrupt(content.records[position].record.value)) {
+          corrupt_.emplace(leaf, position);
+        }
+        activity.Advance();
+      }
+    }
+    return corrupt_.size();
+  }
+
+ private:
+  using RecordInLeaf = std::pair<const KeyLeaf*, std::uint32_t>;
+
+  std::map<const ScannedFile*, std::vector<RecordInLeaf>> pending_;
+  std::set<RecordInLeaf> corrupt_;
+};
+
 class KeySelector {
  public:
   KeySelector(const ScannedFile& database, const KeyMerge& pages, const Coverage& coverage,
-              const WalFill& fill)
-      : pages_(pages), coverage_(coverage), fill_(fill), tree_(database) {}
+              const WalFill& fill, ValueDecoder& decoder)
+      : pages_(pages), coverage_(coverage), fill_(fill), decoder_(decoder), tree_(database) {}
 
   Result<SelectedKeys> Select() {
     for (const KeyDoubt& it : fill_.doubts) doubts_.Add(it.key, it.revision, it.harm);
@@ -182,11 +229,13 @@ class KeySelector {
     const std::uint64_t first = pages_.CountBack(coverage_.highest, kDecoderSamples);
     std::uint64_t samples = 0;
     std::uint64_t failures = 0;
+    ValueDecoder decoder;
     RETURN_IF_ERROR(pages_.ForEach(first, coverage_.highest, [&](const MergedRecord& it) {
       if (it.trust != Trust::kCertain || ++samples > kDecoderSamples) return;
-      if (kubernetes::IsCorrupt(it.record.value)) ++failures;
+      if (decoder.IsCorrupt(it)) ++failures;
     }));
-    trusts_decoder_ = failures <= 1;
+    ASSIGN_OR_RETURN(const std::size_t late_failures, decoder.ReadPending());
+    trusts_decoder_ = failures + late_failures <= 1;
     return {};
   }
 
@@ -299,10 +348,10 @@ class KeySelector {
     if ((is_plausible && !is_doubted) || (!is_from_wal && fill_.verified.Contains(main)))
       return true;
     selected_.has_old_damage = selected_.has_old_damage || is_doubted;
-    decoded_bytes_ += it.record.value.size();
+    decoded_bytes_ += it.value_digest ? LengthIn(*it.value_digest) : it.record.value.size();
     const bool is_decoded = trusts_decoder_ && !is_from_wal &&
                             (is_doubted || !it.is_linked || decoded_bytes_ <= kMaxDecodedBytes);
-    const bool is_corrupt = is_decoded && kubernetes::IsCorrupt(it.record.value);
+    const bool is_corrupt = is_decoded && decoder_.IsCorrupt(it);
     doubts_.Add(key, main + 1,
                 is_corrupt   ? Harm::kCorrupt
                 : is_doubted ? Harm::kUncertain
@@ -324,6 +373,7 @@ class KeySelector {
   const KeyMerge& pages_;
   const Coverage& coverage_;
   const WalFill& fill_;
+  ValueDecoder& decoder_;
   std::vector<bool> is_superseded_;  // for each record up to the compaction
   std::size_t position_ = 0;
   OpenDoubts doubts_;
@@ -338,7 +388,14 @@ class KeySelector {
 
 Result<SelectedKeys> SelectKeys(const ScannedFile& database, const KeyMerge& pages,
                                 const Coverage& coverage, const WalFill& fill) {
-  return KeySelector(database, pages, coverage, fill).Select();
+  ValueDecoder decoder;
+  {
+    ASSIGN_OR_RETURN(SelectedKeys keys, KeySelector(database, pages, coverage, fill, decoder).Select());
+    ASSIGN_OR_RETURN(const std::size_t corrupt, decoder.ReadPending());
+    if (corrupt == 0) return keys;
+  }
+  // Which values are decoded does not depend on the results, so all answers are known now.
+  return KeySelector(database, pages, coverage, fill, decoder).Select();
 }
 
 }  // namespace rescue::etcd

@@ -3,6 +3,7 @@
 #include "rescue/common/edit/overlay.h"
 #include "rescue/etcd/inspect/key_index_builder.h"
 #include "rescue/etcd/mvcc/wal_interpreter.h"
+#include "rescue/common/base/activity.h"
 
 namespace rescue::etcd {
 namespace {
@@ -76,7 +77,7 @@ class MemberKeyReader {
       : data_(data), findings_(findings) {}
 
   // Returns null if the database has changed too much meanwhile.
-  std::shared_ptr<KeyIndex> ReadDatabaseAndTail() &&;
+  std::shared_ptr<KeyIndex> ReadDatabaseAndTail(const std::optional<HashOptions>& options, std::optional<KeySpaceHash>& hash) &&;
   // Returns null unless the WAL begins with the cluster's first entry.
   std::shared_ptr<KeyIndex> ReplayWal() &&;
 
@@ -84,6 +85,9 @@ class MemberKeyReader {
   enum class Outcome { kMore, kDone, kCorrupt, kChanged };
 
   Result<bolt::Database> OpenDatabase();
+  Outcome Sweep(const std::optional<HashOptions>& options);
+  Outcome ReadInParts();
+  std::optional<KeySpaceHash> FinishHash();
   Outcome ReadPart(const bolt::Database& database);
   Outcome ReadStablePart();
   void ReadAroundDamage();
@@ -99,6 +103,7 @@ class MemberKeyReader {
   std::vector<HeldRecord> part_;  // Its elements are reused, so only `part_size_` are valid.
   std::size_t part_size_ = 0;
   Revision next_;
+  std::optional<KeySpaceHasher> hasher_;
   std::optional<RevisionBounds> bounds_;  // when the first part was read
   std::uint64_t revision_ = 1;
   std::string gap_;
@@ -112,6 +117,48 @@ Result<bolt::Database> MemberKeyReader::OpenDatabase() {
 void MemberKeyReader::Take(const HeldRecord& record) {
   builder_.Add(record.key, record.revision.main, record.state);
   before_.Offer(record);
+}
+
+MemberKeyReader::Outcome MemberKeyReader::Sweep(const std::optional<HashOptions>& options) {
+  const auto database = OpenDatabase();
+  if (!database || database->meta() != findings_.backend->meta) return Outcome::kMore;
+  const auto bounds = ReadRevisionBounds(*database);
+  const auto bucket = database->FindBucket(AsBytes(kKeyBucket));
+  if (!bounds || bounds->latest > revision_ || !bucket || !*bucket) return Outcome::kMore;
+  if (options) {
+    if (auto hasher = KeySpaceHasher::For(*database, *options)) hasher_ = *std::move(hasher);
+  }
+  HeldRecord held;
+  const OutlineRequest request{.last = revision_, .value_crc = true, .raw_crc = hasher_.has_value()};
+  const bolt::Swept swept = SweepOutlines(**bucket, request, [&](const KeyOutline& record) {
+    if (hasher_) hasher_->Add(record);
+    held.revision = record.revision;
+    held.key = AsText(record.key);
+    held.state = StateOf(record);
+    Take(held);
+    next_ = {record.revision.main, record.revision.sub + 1};
+    return true;
+  });
+  if (swept.records > 0) bounds_ = *bounds;
+  return swept.is_finished ? Outcome::kDone : Outcome::kMore;
+}
+
+MemberKeyReader::Outcome MemberKeyReader::ReadInParts() {
+  const bolt::Meta& meta = findings_.backend->meta;
+  const std::uint64_t pages = findings_.check ? findings_.check->reachable : meta.high_water_mark;
+  Activity activity("reading the keys", pages * meta.page_size);
+  Outcome outcome = Outcome::kMore;
+  for (; outcome == Outcome::kMore; activity.Advance(kBytesInPart)) outcome = ReadStablePart();
+  return outcome;
+}
+
+std::optional<KeySpaceHash> MemberKeyReader::FinishHash() {
+  const auto hasher = std::exchange(hasher_, std::nullopt);
+  if (!hasher) return std::nullopt;
+  const auto database = OpenDatabase();
+  if (!database || database->meta() != findings_.backend->meta) return std::nullopt;
+  const auto hash = hasher->Finish(*database);
+  return hash ? std::optional(*hash) : std::nullopt;
 }
 
 MemberKeyReader::Outcome MemberKeyReader::ReadPart(const bolt::Database& database) {
@@ -129,6 +176,7 @@ MemberKeyReader::Outcome MemberKeyReader::ReadPart(const bolt::Database& databas
     held.revision = record->revision;
     held.key = AsText(record->key);
     held.state = StateOf(*record);
+    if (hasher_) hasher_->Add(OutlineOf(*record, {.raw_crc = true}));
     bytes += key.size() + value.size();
     if (bytes >= kBytesInPart) outcome = Outcome::kMore;
     return outcome != Outcome::kMore;
@@ -147,7 +195,10 @@ MemberKeyReader::Outcome MemberKeyReader::ReadStablePart() {
     if (!database) return Outcome::kCorrupt;
     const auto bounds = ReadRevisionBounds(*database);
     const Outcome outcome = bounds ? ReadPart(*database) : Outcome::kCorrupt;
-    if (const auto now = OpenDatabase(); !now || now->meta() != database->meta()) continue;
+    if (const auto now = OpenDatabase(); !now || now->meta() != database->meta()) {
+hasher_.reset();  // It would see this part twice.
+continue;
+}
     if (outcome == Outcome::kCorrupt) return outcome;
     const bool is_compacting =
         bounds_ && (bounds->compacted != bounds_->compacted ||
@@ -210,7 +261,7 @@ std::shared_ptr<KeyIndex> MemberKeyReader::Finish(bool is_corrupt) {
   return index;
 }
 
-std::shared_ptr<KeyIndex> MemberKeyReader::ReadDatabaseAndTail() && {
+std::shared_ptr<KeyIndex> MemberKeyReader::ReadDatabaseAndTail(const std::optional<HashOptions>& options, std::optional<KeySpaceHash>& hash) && {
   const Backend& backend = *findings_.backend;
   const std::uint64_t applied = backend.consistent_index;
   revision_ = std::max({backend.latest.main, backend.compacted, std::uint64_t{1}});
@@ -227,8 +278,9 @@ std::shared_ptr<KeyIndex> MemberKeyReader::ReadDatabaseAndTail() && {
                                [&](const KeyRequest& it) { before_.Want(it); });
   }
 
-  Outcome outcome = Outcome::kMore;
-  while (outcome == Outcome::kMore) outcome = ReadStablePart();
+  Outcome outcome = Sweep(options);
+  if (outcome == Outcome::kMore) outcome = ReadInParts();
+  if (outcome == Outcome::kDone) hash = FinishHash();
   if (outcome == Outcome::kChanged) return nullptr;
   if (outcome == Outcome::kCorrupt) ReadAroundDamage();
   if (!bounds_) bounds_ = RevisionBounds{.compacted = backend.compacted};
@@ -261,17 +313,24 @@ std::shared_ptr<KeyIndex> MemberKeyReader::ReplayWal() && {
 }  // namespace
 
 std::shared_ptr<KeyIndex> ReadKeys(const FileView& data, const Findings& findings) {
+  return ReadKeysAndHash(data, findings, std::nullopt).keys;
+}
+
+KeysAndHash ReadKeysAndHash(const FileView& data, const Findings& findings,
+                            const std::optional<HashOptions>& hash) {
   const auto recovered = edit::MakeOverlay(data, findings.amends);
-  if (!recovered) return nullptr;
+  if (!recovered) return {};
   const FileView& files = findings.amends.empty() ? data : **recovered;
-  std::shared_ptr<KeyIndex> index;
+  KeysAndHash read;
+  std::shared_ptr<KeyIndex>& index = read.keys;
   for (int attempt = 0; findings.backend && !index && attempt < kAttemptsForDatabase; ++attempt) {
-    index = MemberKeyReader(files, findings).ReadDatabaseAndTail();
+    index = MemberKeyReader(files, findings).ReadDatabaseAndTail(hash, read.hash);
   }
   const bool lacks_records =
       index ? index->is_corrupt && findings.amends.empty() : !findings.backend;
   auto replayed = lacks_records ? MemberKeyReader(files, findings).ReplayWal() : nullptr;
-  return replayed && (!index || replayed->revision >= index->revision) ? replayed : index;
+  if (replayed && (!index || replayed->revision >= index->revision)) index = std::move(replayed);
+ return read;
 }
 
 void MarkUnloggedValues(const FileView& data, const Findings& findings, KeyIndex& index) {

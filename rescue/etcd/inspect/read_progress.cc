@@ -2,26 +2,18 @@
 
 namespace rescue::etcd {
 
-class ReadProgress::Segment final : public ReadableFile {
+class ReadProgress::Segment final : public ForwardingFile {
  public:
   Segment(std::unique_ptr<ReadableFile> file, std::uint64_t start, const ReadProgress& progress)
-      : file_(std::move(file)), start_(start), progress_(progress) {}
+      : ForwardingFile(std::move(file)), start_(start), progress_(progress) {}
 
-  std::uint64_t size() const override { return file_->size(); }
-  std::uint64_t allocated() const override { return file_->allocated(); }
-  std::uint64_t unallocated(std::uint64_t offset, std::uint64_t length) const override {
-    return file_->unallocated(offset, length);
-  }
-  std::vector<ByteRange> destroyed() const override { return file_->destroyed(); }
-  int descriptor() const override { return file_->descriptor(); }
   Result<std::size_t> ReadAt(std::uint64_t offset, std::span<std::byte> into) const override {
-    auto count = file_->ReadAt(offset, into);
+    auto count = base_->ReadAt(offset, into);
     if (count) progress_.Advance(start_ + offset + *count);
     return count;
   }
 
  private:
-  std::unique_ptr<ReadableFile> file_;
   std::uint64_t start_;
   const ReadProgress& progress_;
 };

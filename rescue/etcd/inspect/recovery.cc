@@ -73,7 +73,7 @@ class Recoverer {
       if (previous) return *std::move(previous);
     }
     if (!found_.check && !found_.backend_error) {
-      ASSIGN_OR_RETURN(found_, inspect_({}, {}));
+      ASSIGN_OR_RETURN(found_, inspect_(found_, {}, {}));
       RETURN_IF_ERROR(FindCause());
     }
     ASSIGN_OR_RETURN(auto resumed, TryResumedWal());
@@ -160,7 +160,7 @@ class Recoverer {
   Result<std::optional<Findings>> TryPreviousCommit() const {
     if (!WalContinuesPrevious()) return std::nullopt;
     ASSIGN_OR_RETURN(Findings previous,
-                     inspect_({previous_->edit}, RecoveryBy(Recovery::Method::kPreviousCommit)));
+                     inspect_(found_, {previous_->edit}, RecoveryBy(Recovery::Method::kPreviousCommit)));
     if (previous.amends.empty()) return previous;
     if (!FindCorruptStructure(previous).empty() || !FindWrongContent(previous).empty()) {
       return std::nullopt;
@@ -199,7 +199,7 @@ class Recoverer {
     if (!found_.check || !found_.check->odd_overflows.empty()) return std::nullopt;
     Recovery recovery;
     recovery.resumes_wal = true;
-    ASSIGN_OR_RETURN(Findings resumed, inspect_({}, std::move(recovery)));
+    ASSIGN_OR_RETURN(Findings resumed, inspect_(found_, {}, std::move(recovery)));
     if (!resumed.recovery.resumes_wal || !FindWrongContent(resumed).empty()) return std::nullopt;
     ASSIGN_OR_RETURN(const auto scan, Reconstruct(data_, resumed));
     if (!scan || scan->may_have_diverged || scan->changes_keys || !scan->loss.gaps.empty()) {
@@ -247,7 +247,7 @@ class Recoverer {
       recovery.cause = "its tree lacks records that other pages have";
     }
     recovery.loss = std::move(result->loss);
-    ASSIGN_OR_RETURN(Findings after, inspect_(std::move(result->edits), std::move(recovery)));
+    ASSIGN_OR_RETURN(Findings after, inspect_(found_, std::move(result->edits), std::move(recovery)));
     if (!FindCorruptStructure(after).empty()) return std::nullopt;
     after.missing_bytes = found_.missing_bytes;
     if (result->uses_wal && !after.recovery.is_lossless()) {

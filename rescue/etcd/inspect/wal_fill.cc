@@ -6,6 +6,7 @@
 #include "rescue/etcd/inspect/segment_replay.h"
 #include "rescue/etcd/inspect/wal_continuity.h"
 #include "rescue/etcd/mvcc/revision_timeline.h"
+#include "rescue/common/base/activity.h"
 
 namespace rescue::etcd {
 namespace {
@@ -101,7 +102,7 @@ class WindowFill {
       const std::uint64_t main = it.record.revision.main;
       if (revisions_.empty() || revisions_.back().main != main)
         revisions_.emplace_back().main = main;
-      revisions_.back().records.push_back(HeldOf(it.record));
+      revisions_.back().records.push_back({it.record.revision, std::string(AsText(it.record.key)), it.state()});
     }));
     std::ranges::reverse(revisions_);
     MatchRevisions(window_, revisions_);
@@ -257,7 +258,7 @@ class WindowFill {
     return sources_.pages.ForEach(0, last, [&](const MergedRecord& it) {
       const std::string_view key = AsText(it.record.key);
       if (it.trust == Trust::kCorrupt || !history_->Follows(key, it.record.lease)) return;
-      history_->Add(key, {it.record.revision.main, HeldOf(it.record).state, true, it.is_compacted},
+      history_->Add(key, {it.record.revision.main, it.state(), true, it.is_compacted},
                     first_revision_);
     });
   }
@@ -559,6 +560,12 @@ Result<std::uint64_t> FillWindows(const FillSources& sources, std::uint64_t high
     return has_holes_after_wal() || fill.holes.ContainsAny(first, last) ||
            sources.coverage.suspect.ContainsAny(first, last);
   };
+  const auto bytes_from = [&](std::uint64_t index) {
+    std::uint64_t bytes = 0;
+    for (const raftlog::EntryRef& it : readable.entries) bytes += it.index >= index ? it.data_size : 0;
+    return bytes;
+  };
+  Activity activity("searching the WAL", bytes_from(0));
   WalPosition end{.index = kNoEntryLimit, .revision = highest};
   for (bool is_newest = sets_end; is_newest || is_needed(0, end.revision); is_newest = false) {
     ASSIGN_OR_RETURN(auto window, ReadWalWindow(sources.data, readable, end.index, kFillWindow));
@@ -577,6 +584,7 @@ Result<std::uint64_t> FillWindows(const FillSources& sources, std::uint64_t high
       fill.other_requests = part.TakeOtherRequests();
       fill.first_entry_read = first_entry;
     }
+    activity.Reach(bytes_from(first_entry));
     // The next window overlaps this one, so that every segment lies within one of them.
     end = oldest && oldest->index < end.index ? *oldest
                                               : WalPosition{0, first_entry - 1, 0, end.revision};

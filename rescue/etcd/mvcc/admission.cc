@@ -62,8 +62,9 @@ Result<Admission> Admission::After(const FileView& data, const raftlog::Log& log
     if (entry.index <= after || !entry.has_request() || entry.data_size > kLargestRuleChange) {
       continue;
     }
-    ASSIGN_OR_RETURN(const ByteView encoded, reader.ReadData(entry));
     const bool is_replaying = has_had_users && replayed.users_are_ == UsersAre::kCurrent;
+    if (!is_replaying && entry.is_routine) continue;
+    ASSIGN_OR_RETURN(const ByteView encoded, reader.ReadData(entry));
     if (!is_replaying && !MayChangeRules(encoded)) continue;
     const auto request = DecodeKeyRequest(encoded);
     if (!request) continue;

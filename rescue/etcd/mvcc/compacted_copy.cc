@@ -2,7 +2,7 @@
 
 #include "rescue/common/base/checksum.h"
 #include "rescue/etcd/bolt/check.h"
-#include "rescue/etcd/mvcc/usual_record.h"
+#include "rescue/common/base/activity.h"
 
 namespace rescue::etcd {
 namespace {
@@ -13,8 +13,8 @@ constexpr std::uint64_t kMaxRecords = 0xFFFF'FFFF;
 constexpr std::uint64_t kRecordsPerBookmark = 2048;
 constexpr std::size_t kPrefetchDistance = 12;
 
-std::uint64_t PackRecord(std::uint64_t position, const KeyRecord& record) {
-  return position << 32 | record.raw_value.size() << 1 | (record.tombstone ? 1U : 0U);
+std::uint64_t PackRecord(std::uint64_t position, const KeyOutline& record) {
+  return position << 32 | record.raw_value_size << 1 | (record.tombstone ? 1U : 0U);
 }
 std::uint64_t PositionOf(std::uint64_t packed) { return packed >> 32; }
 std::size_t ValueSizeOf(std::uint64_t packed) { return (packed & 0xFFFF'FFFF) >> 1; }
@@ -70,7 +70,9 @@ class LiveRecordReader {
 
   Status ForEach(const RecordAction& act) {
     const auto& marks = live_.bookmarks;
+    Activity activity("copying the live keys", live_.kept.size());
     for (std::size_t stretch = 0; stretch <= marks.size(); ++stretch) {
+      activity.Reach(static_cast<std::uint64_t>(next_ - live_.kept.begin()));
       const bool is_last = stretch == marks.size();
       const std::uint64_t end = is_last ? kMaxRecords : marks[stretch].position;
       if (!is_last && (next_ == live_.kept.end() || PositionOf(*next_) >= end)) continue;
@@ -112,11 +114,11 @@ bool LiveRecordFinder::is_full() const {
 
 Status LiveRecordFinder::Add(const KeyRecord& record) {
   if (is_full()) return TooManyKeys("find the current revisions");
-  Queue(record);
+  Queue(OutlineOf(record));
   return {};
 }
 
-[[gnu::always_inline]] inline void LiveRecordFinder::Queue(const KeyRecord& record) {
+[[gnu::always_inline]] inline void LiveRecordFinder::Queue(const KeyOutline& record) {
   const std::uint64_t position = found_.records++;
   const std::uint64_t packed = PackRecord(position, record);
   // A revision bump has no key, and its revision may differ from one plan to the next.
@@ -167,24 +169,13 @@ void LiveRecordFinder::Settle(const Pending& record) {
 }
 
 Status LiveRecordFinder::AddAll(const bolt::Database& database) {
-  ASSIGN_OR_RETURN(const auto bucket, database.FindBucket(AsBytes(kKeyBucket)));
-  if (!bucket) return {};
-  Status failure;
-  const auto add_unusual = [this](ByteView key, ByteView value, bool is_bucket) -> Status {
-    if (is_bucket) return NestedBucket();
-    ASSIGN_OR_RETURN(const KeyRecord record, DecodeKeyRecord(key, value));
-    return Add(record);
-  };
-  RETURN_IF_ERROR(bucket->ForEach([&](ByteView key, ByteView value, bool is_bucket) {
-    KeyRecord record;
-    if (!is_bucket && !is_full() && DecodeUsualRecord(key, value, record)) {
-      Queue(record);
-      return true;
-    }
-    failure = add_unusual(key, value, is_bucket);
-    return failure.has_value();
+  bool has_room = true;
+  RETURN_IF_ERROR(ForEachKeyOutline(database, {}, [&](const KeyOutline& record) {
+    has_room = !is_full();
+    if (has_room) Queue(record);
+    return has_room;
   }));
-  return failure;
+  return has_room ? Status() : TooManyKeys("find the current revisions");
 }
 
 LiveRecords LiveRecordFinder::Finish() {

@@ -7,7 +7,7 @@
 
 #include "rescue/etcd/bolt/file_writer.h"
 #include "rescue/etcd/mvcc/key_prefix.h"
-#include "rescue/etcd/mvcc/key_record.h"
+#include "rescue/etcd/mvcc/key_outline.h"
 #include "rescue/etcd/mvcc/key_table.h"
 
 namespace rescue::etcd {
@@ -54,7 +54,7 @@ class LiveRecordFinder {
   using Batch = std::vector<Pending>;
 
   bool is_full() const;
-  inline void Queue(const KeyRecord& record);
+  inline void Queue(const KeyOutline& record);
   // These make each record the current one of its key.
   void SettleAll(Batch& batch);
   void Settle(const Pending& record);

@@ -1,6 +1,7 @@
 #include "rescue/etcd/mvcc/key_merge.h"
 
 #include "rescue/etcd/kubernetes/object.h"
+#include "rescue/common/base/activity.h"
 
 namespace rescue::etcd {
 namespace {
@@ -16,20 +17,23 @@ struct OpenLeaf : LeafInFile {
   const LeafRecord& next() const { return content.records[position]; }
 };
 
-bool AreEqualCopies(const OpenLeaf& a, const OpenLeaf& b) {
-  const auto& [one, one_trust, one_follows] = a.next();
-  const auto& [other, other_trust, other_follows] = b.next();
-  return one_trust != Trust::kCorrupt && other_trust != Trust::kCorrupt &&
-         one.tombstone == other.tombstone && Equal(one.raw_value, other.raw_value);
-}
-
 MergedRecord ToMergedRecord(const OpenLeaf& copy) {
   return {.record = copy.next().record,
           .trust = copy.next().trust,
           .source = copy,
           .position = copy.position,
           .is_linked = copy.leaf->is_linked,
-          .survived = copy.leaf->compacted};
+          .survived = copy.leaf->compacted,
+          .value_digest = copy.content.has_values() ? std::nullopt : std::optional(copy.content.value_digests[copy.position])};
+}
+
+bool AreEqualCopies(const OpenLeaf& a, const OpenLeaf& b) {
+  const auto& [one, one_trust, one_follows] = a.next();
+  const auto& [other, other_trust, other_follows] = b.next();
+  if (one_trust == Trust::kCorrupt || other_trust == Trust::kCorrupt) return false;
+  if (one.tombstone != other.tombstone) return false;
+  if (a.content.has_values() && b.content.has_values()) return Equal(one.raw_value, other.raw_value);
+  return Equal(one.key, other.key) && ToMergedRecord(a).state() == ToMergedRecord(b).state();
 }
 
 // Returns how likely the content of one of several different copies is.
@@ -89,8 +93,8 @@ class OpenLeaves {
  public:
   Status Open(const LeafInFile& source) {
     ASSIGN_OR_RETURN(LeafContent content,
-                     ReadKeyLeaf(*source.file->file, source.file->meta.page_size, *source.leaf));
-    bytes_ += content.bytes.size();
+                     RecallKeyLeaf(*source.file->file, source.file->meta.page_size, *source.leaf));
+    bytes_ += SizeOf(source);
     leaves_.push_back({source, std::move(content)});
     if (leaves_.size() <= kMaxOpenLeaves && bytes_ <= kMaxOpenBytes) return {};
     return TooManyRecords("too many leaf pages overlap");
@@ -119,23 +123,44 @@ class OpenLeaves {
     return is_skipped;
   }
 
+  // Choosing between different copies needs their values.
+  Status ReadIfDifferent(std::span<const OpenLeaf* const> copies) {
+    const auto is_equal = [&](const OpenLeaf* it) { return AreEqualCopies(*copies.front(), *it); };
+    if (std::ranges::all_of(copies.subspan(1), is_equal)) return {};
+    for (OpenLeaf& leaf : leaves_) {
+      if (leaf.content.has_values() || !compat::Contains(copies, &leaf)) continue;
+      ASSIGN_OR_RETURN(leaf.content, leaf.Read());
+    }
+    return {};
+  }
+
   void MovePast(const Revision& revision) {
     for (std::size_t i = leaves_.size(); i-- > 0;) {
       OpenLeaf& leaf = leaves_[i];
       if (leaf.next().record.revision != revision || ++leaf.position < leaf.leaf->count) continue;
       if (leaf.leaf->is_gapless) skipped_until_ = std::max(skipped_until_, leaf.leaf->until);
-      bytes_ -= leaf.content.bytes.size();
+      bytes_ -= SizeOf(leaf);
       leaves_.erase(leaves_.begin() + static_cast<std::ptrdiff_t>(i));
     }
   }
 
  private:
+  static std::uint64_t SizeOf(const LeafInFile& source) {
+    return source.leaf->pages * source.file->meta.page_size;
+  }
+
   std::vector<OpenLeaf> leaves_;
   std::uint64_t bytes_ = 0;
   Revision skipped_until_;  // by the leaves that are closed again
 };
 
 }  // namespace
+
+KeyState MergedRecord::state() const {
+  KeyState state = StateOf(record);
+  if (value_digest && !record.tombstone) state.value = *value_digest;
+  return state;
+}
 
 KeyMerge::KeyMerge(std::span<const ScannedFile> files, std::uint64_t compacted)
     : compacted_(compacted), database_(files.data()) {
@@ -148,6 +173,7 @@ KeyMerge::KeyMerge(std::span<const ScannedFile> files, std::uint64_t compacted)
 
 Status KeyMerge::ForEach(std::uint64_t first, std::uint64_t last,
                          const std::function<void(const MergedRecord&)>& visit) const {
+  Activity activity("merging the records", leaves_.size());
   OpenLeaves open;
   std::vector<const OpenLeaf*> copies;
   auto next = leaves_.begin();
@@ -155,12 +181,13 @@ Status KeyMerge::ForEach(std::uint64_t first, std::uint64_t last,
     const std::optional<Revision> lowest = open.Lowest();
     if (next != leaves_.end() && (!lowest || next->leaf->first <= *lowest)) {
       if (next->leaf->until.main >= first) RETURN_IF_ERROR(open.Open(*next));
-      ++next;
+      activity.Reach(static_cast<std::uint64_t>(++next - leaves_.begin()));
       continue;
     }
     if (!lowest || lowest->main > last) return {};
     if (lowest->main >= first) {
       const bool is_skipped = open.FindCopies(*lowest, copies) || *lowest < first_kept_;
+      if (copies.size() > 1) RETURN_IF_ERROR(open.ReadIfDifferent(copies));
       MergedRecord merged = MergeCopies(copies, database_);
       merged.is_compacted = is_skipped && lowest->main <= compacted_;
       visit(merged);

@@ -1,14 +1,18 @@
 // Merges all scanned leaves into one sequence of records, with the best copy of each. Only the
-// leaves that overlap at one revision are in memory.
+// leaves that overlap at one revision are unpacked. It works on the scan's outlines, and reads a
+// leaf again only if that has none, or if copies differ.
 #pragma once
 
 #include "rescue/etcd/mvcc/leaf_coverage.h"
+#include "rescue/etcd/mvcc/replay.h"
 
 namespace rescue::etcd {
 
 struct LeafInFile {
   const ScannedFile* file = nullptr;
   const KeyLeaf* leaf = nullptr;
+
+  Result<LeafContent> Read() const { return ReadKeyLeaf(*file->file, file->meta.page_size, *leaf); }
 };
 
 struct MergedRecord {
@@ -22,6 +26,11 @@ struct MergedRecord {
   bool is_linked = false;        // The tree that etcd would open has this copy.
   bool is_compacted = false;     // A leaf or a tree shows that a compaction has removed it.
   std::uint64_t survived = 0;    // It was still there after this compaction.
+
+  // If this is set, `record` lacks its value and raw bytes, which only source.Read() returns.
+  std::optional<std::uint64_t> value_digest = {};
+
+  KeyState state() const;
 };
 
 class KeyMerge {

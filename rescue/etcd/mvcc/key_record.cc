@@ -1,7 +1,7 @@
 #include "rescue/etcd/mvcc/key_record.h"
 
 #include "rescue/common/base/proto.h"
-#include "rescue/etcd/mvcc/usual_record.h"
+#include "rescue/etcd/mvcc/key_outline.h"
 
 namespace rescue::etcd {
 namespace {
@@ -42,6 +42,10 @@ Result<KeyRecord> DecodeKeyRecord(ByteView key, ByteView value) {
   return record;
 }
 
+Result<KeyRecord> DecodeKeyElement(ByteView key, ByteView value, bool is_bucket) {
+  return is_bucket ? BadRecord(key, "it is a nested bucket") : DecodeKeyRecord(key, value);
+}
+
 bool IsReadable(ByteView key, ByteView value) {
   KeyRecord unused;
   return DecodeUsualRecord(key, value, unused) || DecodeKeyRecord(key, value).has_value();
@@ -50,18 +54,7 @@ bool IsReadable(ByteView key, ByteView value) {
 Status ForEachKeyRecord(const bolt::Database& database,
                         const std::function<bool(const KeyRecord&)>& visit) {
   ASSIGN_OR_RETURN(const auto bucket, database.FindBucket(AsBytes(kKeyBucket)));
-  if (!bucket) return {};
-  std::optional<Error> failure;
-  RETURN_IF_ERROR(bucket->ForEach([&](ByteView key, ByteView value, bool is_bucket) {
-    if (KeyRecord usual; !is_bucket && DecodeUsualRecord(key, value, usual)) return visit(usual);
-    const auto record =
-        is_bucket ? BadRecord(key, "it is a nested bucket") : DecodeKeyRecord(key, value);
-    if (record) return visit(*record);
-    failure = record.error();
-    return false;
-  }));
-  if (failure) return Fail(*std::move(failure));
-  return {};
+  return bucket ? FinishSweep(*bucket, {}, {}, visit) : Status();
 }
 
 Result<RevisionBounds> ReadRevisionBounds(const bolt::Database& database) {

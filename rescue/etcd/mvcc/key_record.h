@@ -50,11 +50,15 @@ struct KeyRecord {
 // The views end with `key` and `value`. Error "bad-key-record" (kDataDamaged).
 Result<KeyRecord> DecodeKeyRecord(ByteView key, ByteView value);
 
+// The same for an element of the bucket, which must not be a nested bucket.
+Result<KeyRecord> DecodeKeyElement(ByteView key, ByteView value, bool is_bucket);
+
 // True when DecodeKeyRecord would succeed; made for reading all of them.
 bool IsReadable(ByteView key, ByteView value);
 
 // In the order of revisions, until the visitor returns false. The views end with the call. A
 // missing bucket has no records. Errors: those of bolt, and "bad-key-record" with the revision.
+// To walk over a large database, use key_outline.h instead.
 Status ForEachKeyRecord(const bolt::Database& database,
                         const std::function<bool(const KeyRecord&)>& visit);
 

@@ -2,59 +2,13 @@
 
 #include "rescue/etcd/mvcc/backend.h"
 #include "rescue/etcd/mvcc/key_table.h"
+#include "rescue/common/base/activity.h"
 
 namespace rescue::etcd {
 namespace {
 
-struct Live {
-  ListedKey listed;  // without key and value
-  Bytes record;      // its key in bucket "key"
-};
-using LiveKeys = std::map<std::string, Live, std::less<>>;
-
-// What one key costs besides its name: the node of the map with what is in it.
-constexpr std::uint64_t kBytesPerKey = sizeof(LiveKeys::value_type) + 64;
-
-Result<Bytes> ReadValue(const bolt::Bucket& bucket, ByteView record_key) {
-  ASSIGN_OR_RETURN(const auto value, bucket.Get(record_key));
-  if (!value) {
-    return Fail(ErrorKind::kDataDamaged, "bad-key-record",
-                "cannot read a value: its record disappeared while the database was being read",
-                "try again when no other process is writing to the database");
-  }
-  ASSIGN_OR_RETURN(const auto record, DecodeKeyRecord(record_key, *value));
-  return ToBytes(record.value);
-}
-
-// Of the records at or below the compact revision, in their order: can a reader at the hashed
-// revision see them?
-Result<std::vector<bool>> FindVisible(const bolt::Database& database, const KeySpaceHash& hashed,
-                                      const std::function<void(const KeyRecord&)>& progress) {
-  std::vector<bool> visible;
-  KeyTable last;  // position of each key's newest visible record
-  bool full = false;
-  RETURN_IF_ERROR(ForEachKeyRecord(database, [&](const KeyRecord& record) {
-    const std::uint64_t main = record.revision.main;
-    // Newer records only matter where they hide an older one.
-    const bool is_newer = main > hashed.compact_revision;
-    if (main > hashed.revision || (is_newer && last.size() == 0)) return false;
-    progress(record);
-    std::uint64_t* const position = is_newer ? last.Find(record.key) : last.At(record.key);
-    full = position == nullptr && !is_newer;
-    if (position != nullptr && *position != KeyTable::kNone) {
-      visible[std::exchange(*position, KeyTable::kNone)] = false;
-    }
-    if (is_newer || full) return !full;
-    if (!record.tombstone) *position = visible.size();
-    visible.push_back(!record.tombstone);
-    return true;
-  }));
-  if (full) return TooManyKeys("hash the key space");
-  return visible;
-}
-
 // Keeps the number of keys that are not deleted. False when there are too many to tell.
-bool CountAlive(const KeyRecord& record, KeyTable& keys, std::uint64_t& alive) {
+bool CountAlive(const KeyOutline& record, KeyTable& keys, std::uint64_t& alive) {
   std::uint64_t* const lives = keys.At(record.key);
   if (lives == nullptr) return false;
   if (*lives == 1) --alive;
@@ -68,8 +22,7 @@ Result<bool> AnyKeyLives(const bolt::Database& database, std::uint64_t revision)
   KeyTable keys;
   std::uint64_t alive = 0;
   bool full = false;
-  RETURN_IF_ERROR(ForEachKeyRecord(database, [&](const KeyRecord& record) {
-    if (record.revision.main > revision) return false;
+  RETURN_IF_ERROR(ForEachKeyOutline(database, {.last = revision}, [&](const KeyOutline& record) {
     full = !CountAlive(record, keys, alive);
     return !full;
   }));
@@ -123,30 +76,31 @@ Status CheckPages(const ReadableFile& file, const SnapshotStatusOptions& options
               "would lose");
 }
 
-// Its name and records into the hash; the records of bucket "key" are also counted.
+Status AddKeyRecords(const bolt::Database& database, SnapshotStatus& found) {
+  KeyTable keys;
+  bool has_room = true;
+  RETURN_IF_ERROR(ForEachKeyOutline(database, {.raw_crc = true}, [&](const KeyOutline& record) {
+    found.hash = CombineCrc32c(found.hash, record.raw_crc, record.raw_size());
+    ++found.total_keys;
+    found.revision = record.revision.main;
+    return has_room = CountAlive(record, keys, found.live_keys);
+  }));
+  return has_room ? Status() : TooManyKeys("count the keys");
+}
+
+// Adds the bucket's name and records to the hash.
 Status AddBucket(const bolt::Database& database, const std::string& name, SnapshotStatus& found) {
   ASSIGN_OR_RETURN(const auto bucket, database.FindBucket(AsBytes(name)));
   if (!bucket) return {};
   found.hash = Crc32c(found.hash, AsBytes(name));
-  const bool is_key_bucket = name == kKeyBucket;
-  KeyTable keys;
-  Status counted;
-  RETURN_IF_ERROR(bucket->ForEach([&](ByteView key, ByteView value, bool is_bucket) {
+  if (name == kKeyBucket) return AddKeyRecords(database, found);
+  return bucket->ForEach([&](ByteView key, ByteView value, bool is_bucket) {
     // bbolt gives a nested bucket's name with no value; etcd never makes one.
     if (is_bucket) value = {};
     found.hash = Crc32c(Crc32c(found.hash, key), value);
     ++found.total_keys;
-    if (!is_key_bucket) return true;
-    const auto record = DecodeKeyRecord(key, value);
-    if (!record) {
-      counted = Fail(record.error());
-      return false;
-    }
-    found.revision = record->revision.main;
-    if (!CountAlive(*record, keys, found.live_keys)) counted = TooManyKeys("count the keys");
-    return counted.has_value();
-  }));
-  return counted;
+    return true;
+  });
 }
 
 Status ReadStorageVersion(const bolt::Database& database, SnapshotStatus& found) {
@@ -159,95 +113,67 @@ Status ReadStorageVersion(const bolt::Database& database, SnapshotStatus& found)
 
 }  // namespace
 
-Result<KeyListing> ListKeys(const bolt::Database& database, const RangeRequest& request) {
+Result<KeySpaceHasher> KeySpaceHasher::For(const bolt::Database& database,
+                                           const HashOptions& options) {
   ASSIGN_OR_RETURN(const auto bounds, ReadRevisionBounds(database));
-  KeyListing range;
-  range.latest_revision = bounds.latest;
-  range.compact_revision = bounds.compacted;
-  ASSIGN_OR_RETURN(range.revision, ChooseRevision(bounds, request.revision));
-
-  LiveKeys live;
-  std::uint64_t memory = 0;
-  RETURN_IF_ERROR(ForEachKeyRecord(database, [&](const KeyRecord& record) {
-    if (record.revision.main > range.revision) return false;
-    const std::string_view key = AsText(record.key);
-    if (key.empty() || !key.starts_with(request.prefix) || key < request.from) return true;
-    auto found = live.find(key);
-    if (record.tombstone) {
-      if (found == live.end()) return true;
-      memory -= kBytesPerKey + key.size();
-      live.erase(found);
-      return true;
-    }
-    if (found == live.end()) {
-      memory += kBytesPerKey + key.size();
-      found = live.emplace(std::string(key), Live{}).first;
-    }
-    ListedKey& listed = found->second.listed;
-    listed.create_revision = record.create_revision;
-    listed.mod_revision = record.mod_revision;
-    listed.version = record.version;
-    listed.lease = record.lease;
-    listed.value_size = record.value.size();
-    found->second.record.assign(record.raw_key.begin(), record.raw_key.end());
-    return memory <= request.max_memory;
-  }));
-  if (memory > request.max_memory) {
-    return Fail(ErrorKind::kRefused, "too-many-keys",
-                fmt::format("cannot list the keys: the matching keys need more than {} of memory",
-                            FormatSize(request.max_memory)),
-                "specify a longer --prefix");
-  }
-  range.matching = live.size();
-  ASSIGN_OR_RETURN(const auto bucket, database.FindBucket(AsBytes(kKeyBucket)));
-  for (auto& [key, found] : live) {
-    if (request.limit != 0 && range.keys.size() >= request.limit) break;
-    found.listed.key = ToBytes(AsBytes(key));
-    if (request.values) {
-      ASSIGN_OR_RETURN(found.listed.value, ReadValue(*bucket, found.record));
-    }
-    range.keys.push_back(std::move(found.listed));
-  }
-  return range;
-}
-
-Result<KeySpaceHash> HashKeySpace(const bolt::Database& database, const HashOptions& options) {
-  ASSIGN_OR_RETURN(const auto bounds, ReadRevisionBounds(database));
-  KeySpaceHash made;
+  KeySpaceHasher hasher;
+  KeySpaceHash& made = hasher.result_;
   ASSIGN_OR_RETURN(made.revision, ChooseRevision(bounds, options.revision));
   ASSIGN_OR_RETURN(made.compact_revision, ChooseCompactRevision(bounds, options, made.revision));
   made.latest_revision = bounds.latest;
   made.compaction_pending = bounds.compaction_pending;
+  hasher.always_leaves_out_ = options.compact_revision.has_value();
+  return hasher;
+}
 
-  const std::uint64_t total =
-      2 * database.meta().high_water_mark * database.meta().page_size;  // two passes
-  std::uint64_t done = 0;
-  const auto progress = [&](const KeyRecord& record) {
-    done += record.raw_key.size() + record.raw_value.size();
-    if (options.progress) options.progress(done, total);
-  };
-  ASSIGN_OR_RETURN(const std::vector<bool> visible, FindVisible(database, made, progress));
-  bool leave_out = options.compact_revision || compat::Contains(visible, true);
-  if (!leave_out) {
-    ASSIGN_OR_RETURN(leave_out, AnyKeyLives(database, made.revision));
+bool KeySpaceHasher::Add(const KeyOutline& record) {
+  const std::uint64_t main = record.revision.main;
+  if (main > result_.revision || is_full_) return false;
+  const bool is_newer = main > result_.compact_revision;
+  if (is_newer) {
+    result_.hash = CombineCrc32c(result_.hash, record.raw_crc, record.raw_size());
+    newer_bytes_ += record.raw_size();
+    ++result_.records;
+    ends_with_put_ = !record.tombstone;
+    if (last_.size() == 0) return true;
   }
+  std::uint64_t* const position = is_newer ? last_.Find(record.key) : last_.At(record.key);
+  if (position == nullptr) {
+    is_full_ = !is_newer;
+    return is_newer;
+  }
+  if (*position != KeyTable::kNone) is_visible_[std::exchange(*position, KeyTable::kNone)] = false;
+  if (is_newer || (record.tombstone && main == result_.compact_revision)) return true;
+  if (!record.tombstone) *position = old_.size();
+  is_visible_.push_back(!record.tombstone);
+  old_.push_back({record.raw_crc, static_cast<std::uint32_t>(record.raw_size())});
+  return true;
+}
 
-  std::uint64_t position = 0;
-  made.hash = Crc32c(0, AsBytes(kKeyBucket));
-  RETURN_IF_ERROR(ForEachKeyRecord(database, [&](const KeyRecord& record) {
-    const std::uint64_t main = record.revision.main;
-    if (main > made.revision) return false;
-    progress(record);
-    if (main <= made.compact_revision && leave_out) {
-      const std::uint64_t at = position++;
-      if (at >= visible.size() || !visible[at]) return true;
-    }
-    if (main == made.compact_revision && record.tombstone) return true;
-    made.hash = Crc32c(Crc32c(made.hash, record.raw_key), record.raw_value);
+Result<KeySpaceHash> KeySpaceHasher::Finish(const bolt::Database& database) const {
+  if (is_full_) return TooManyKeys("hash the key space");
+  bool leaves_out = always_leaves_out_ || ends_with_put_ || old_.empty() || compat::Contains(is_visible_, true);
+  if (!leaves_out) {
+    ASSIGN_OR_RETURN(leaves_out, AnyKeyLives(database, result_.revision));
+  }
+  KeySpaceHash made = result_;
+  std::uint32_t hash = Crc32c(0, AsBytes(kKeyBucket));
+  for (std::size_t i = 0; i < old_.size(); ++i) {
+    if (leaves_out && !is_visible_[i]) continue;
+    hash = CombineCrc32c(hash, old_[i].crc, old_[i].size);
     ++made.records;
-    return true;
-  }));
+  }
+  made.hash = CombineCrc32c(hash, result_.hash, newer_bytes_);
   return made;
+}
+
+Result<KeySpaceHash> HashKeySpace(const bolt::Database& database, const HashOptions& options) {
+  ASSIGN_OR_RETURN(KeySpaceHasher hasher, KeySpaceHasher::For(database, options));
+  OutlineRequest request{.raw_crc = true};
+  if (options.revision != 0) request.last = options.revision;
+  RETURN_IF_ERROR(ForEachKeyOutline(database, request,
+                                    [&](const KeyOutline& record) { return hasher.Add(record); }));
+  return hasher.Finish(database);
 }
 
 std::string_view Name(SnapshotTrailer trailer) {
@@ -259,6 +185,7 @@ bool HasSnapshotTrailer(std::uint64_t size) { return size % kSector == kSha256Si
 Result<SnapshotDigests> ReadDigests(
     const ReadableFile& file, const std::function<void(ByteView piece, std::uint64_t done)>& look) {
   const std::uint64_t covered = file.size() - kSha256Size;
+  Activity activity("verifying the checksum", covered);
   Sha256Hasher hasher;
   ReadBuffer buffer(kMiB);
   const auto piece = buffer.bytes();
@@ -272,6 +199,7 @@ Result<SnapshotDigests> ReadDigests(
     }
     hasher.Update(piece.first(got));
     at += got;
+    activity.Reach(at);
     if (look) look(piece.first(got), at);
   }
   SnapshotDigests digests{.computed = hasher.Finish()};

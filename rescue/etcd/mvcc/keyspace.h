@@ -1,5 +1,4 @@
-// The key space as a client would see it at one revision, read from the backend alone: a look
-// before deciding.
+// The hashes and numbers that etcd's own tools print for a database.
 #pragma once
 
 #include "rescue/common/base/base.h"
@@ -7,43 +6,11 @@
 #include "rescue/common/base/file.h"
 #include "rescue/etcd/bolt/check.h"
 #include "rescue/etcd/bolt/database.h"
+#include "rescue/etcd/mvcc/key_outline.h"
+#include "rescue/etcd/mvcc/key_table.h"
+#include <deque>
 
 namespace rescue::etcd {
-
-struct RangeRequest {
-  std::string prefix;          // keys that start with it; empty: all
-  std::string from;            // keys that are not below it; empty: all
-  std::uint64_t limit = 0;     // keys in the answer, the lowest ones; 0: all
-  std::uint64_t revision = 0;  // 0: the latest
-  bool values = false;
-  // Refuse ("too-many-keys", kRefused) when the keys that match would need more than this many
-  // bytes of memory.
-  std::uint64_t max_memory = std::uint64_t{512} << 20;
-};
-
-struct ListedKey {
-  Bytes key;
-  std::uint64_t create_revision = 0;
-  std::uint64_t mod_revision = 0;
-  std::uint64_t version = 0;
-  std::uint64_t lease = 0;       // 0: none
-  std::uint64_t value_size = 0;  // bytes
-  std::optional<Bytes> value;    // when asked for
-
-  bool operator==(const ListedKey&) const = default;
-};
-
-struct KeyListing {
-  std::uint64_t revision = 0;          // the one that was looked at
-  std::uint64_t latest_revision = 0;   // of the backend
-  std::uint64_t compact_revision = 0;  // lower ones cannot be looked at
-  std::uint64_t matching = 0;          // keys, with those beyond the limit
-  std::vector<ListedKey> keys;         // ascending
-};
-
-// One pass over the records; values are then read one by one. Errors: those of ForEachKeyRecord and
-// ChooseRevision (key_record.h).
-Result<KeyListing> ListKeys(const bolt::Database& database, const RangeRequest& request);
 
 // The hash over the history of the key space: the number that `etcdctl endpoint hashkv` and
 // `etcdutl hashkv` print. Two members that give the same number for the same revision and the same
@@ -80,11 +47,34 @@ struct HashOptions {
   // the hashed one ("revision-compacted", "revision-future"). What no reader can see is then left
   // out in any case.
   std::optional<std::uint64_t> compact_revision;
-  // Bytes of records done, in all passes, and an upper bound.
-  std::function<void(std::uint64_t, std::uint64_t)> progress;
 };
 
-// Memory: one bit a record and 32 to 64 bytes a key, of those at or below the compact revision.
+// Computes the hash from one pass, which the caller may also use for something else. Of the records
+// up to the compact revision, each takes 8 bytes of memory, and each key 35.
+class KeySpaceHasher {
+ public:
+  static Result<KeySpaceHasher> For(const bolt::Database& database, const HashOptions& options);
+
+  // Takes all records in order, with their `raw_crc`. Returns false once it needs no more.
+  bool Add(const KeyOutline& record);
+  Result<KeySpaceHash> Finish(const bolt::Database& database) const;
+
+ private:
+  struct OldRecord {
+    std::uint32_t crc = 0;
+    std::uint32_t size = 0;
+  };
+
+  KeySpaceHash result_;  // with the hash and the number of only the newer records
+  std::uint64_t newer_bytes_ = 0;
+  bool always_leaves_out_ = false;
+  bool ends_with_put_ = false;  // which proves that a key is live
+  std::deque<OldRecord> old_;
+  std::vector<bool> is_visible_;  // to a reader at the hashed revision, for each of these
+  KeyTable last_;                 // the position of each key's newest visible record
+  bool is_full_ = false;
+};
+
 // Errors: those of ForEachKeyRecord and ChooseRevision (key_record.h); "too-many-keys" (kRefused).
 Result<KeySpaceHash> HashKeySpace(const bolt::Database& database, const HashOptions& options = {});
 

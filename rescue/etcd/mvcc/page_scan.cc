@@ -1,6 +1,8 @@
 #include "rescue/etcd/mvcc/page_scan.h"
 
 #include "rescue/etcd/mvcc/key_filter.h"
+#include "rescue/common/base/activity.h"
+#include "rescue/etcd/mvcc/key_outline.h"
 
 namespace rescue::etcd {
 namespace {
@@ -60,6 +62,7 @@ Status ForEachExtent(const ReadableFile& file, std::uint64_t page_size,
                      const std::function<Status(const PageExtent&)>& visit) {
   std::vector<bolt::PageRun> stops(unreadable.begin(), unreadable.end());
   stops.push_back({file.size() / page_size, 0});
+  Activity activity("scanning all pages", file.size() / page_size);
   std::uint64_t page = 2;
   for (const bolt::PageRun& stop : stops) {
     ExtentReader reader(file, page_size, stop.first);
@@ -67,6 +70,7 @@ Status ForEachExtent(const ReadableFile& file, std::uint64_t page_size,
       ASSIGN_OR_RETURN(const PageExtent extent, reader.ReadAt(page));
       RETURN_IF_ERROR(visit(extent));
       page += extent.bytes.size() / page_size;
+      activity.Reach(page);
     }
     page = std::max(page, stop.first + stop.count);
   }
@@ -94,6 +98,23 @@ void AddBranch(const PageExtent& extent, PageScan& scan) {
   if (!branch.children.empty()) scan.branches.push_back(std::move(branch));
 }
 
+// After the first 112 MiB, which hold 2,000,000 records, only leaves with large values are outlined.
+void KeepOutlines(std::span<const LeafRecord> records, std::size_t leaf_bytes, PageScan& scan) {
+  constexpr std::uint64_t kUnconditionalBytes = 112 * kMiB;
+  constexpr std::size_t kSmallestSaving = 16;
+  constexpr std::size_t kBytesBesideKey = 20;
+  const std::size_t estimate = records.size() * (records.front().record.key.size() + kBytesBesideKey);
+  if (scan.outline_bytes > kUnconditionalBytes && estimate * kSmallestSaving > leaf_bytes) return;
+  std::string packed;
+  packed.reserve(2 * estimate);
+  for (const LeafRecord& it : records) {
+    packed += static_cast<char>(it.trust);
+    PackOutline(OutlineOf(it.record, {.value_crc = true}), packed);
+  }
+  scan.outline_bytes += packed.size();
+  scan.leaves.back().outlines = packed;  // A copy has no spare capacity.
+}
+
 void AddLeaf(const PageExtent& extent, std::uint64_t page_size, PageScan& scan) {
   const auto [records, is_whole] = DecodeLeaf(extent.bytes, extent.page, page_size);
   if (records.empty()) return;
@@ -104,6 +125,9 @@ void AddLeaf(const PageExtent& extent, std::uint64_t page_size, PageScan& scan) 
   leaf.first = leaf.last = records.front().record.revision;
   leaf.is_whole = is_whole;
   leaf.starts_with_bump = records.front().record.key.empty();
+  if (is_whole && std::ranges::all_of(records | std::views::drop(1), &LeafRecord::follows_previous)) {
+    KeepOutlines(records, extent.bytes.size(), scan);
+  }
   for (const auto& [record, trust, follows_previous] : records) {
     const Revision previous = std::exchange(leaf.last, record.revision);
     const std::uint64_t main = record.revision.main;
@@ -169,6 +193,31 @@ Result<LeafContent> ReadKeyLeaf(const ReadableFile& file, std::uint64_t page_siz
     return bolt::DamagedPage(fmt::format("page {} changed while it was read", leaf.page));
   }
   return LeafContent{std::move(decoded), std::move(bytes)};
+}
+
+Result<LeafContent> RecallKeyLeaf(const ReadableFile& file, std::uint64_t page_size,
+                                  const KeyLeaf& leaf) {
+  if (leaf.outlines.empty()) return ReadKeyLeaf(file, page_size, leaf);
+  LeafContent content;
+  content.is_whole = true;
+  content.records.reserve(leaf.count);
+  content.value_digests.reserve(leaf.count);
+  for (std::string_view packed = leaf.outlines; !packed.empty();) {
+    auto& [record, trust, follows_previous] = content.records.emplace_back();
+    follows_previous = content.records.size() > 1;
+    trust = static_cast<Trust>(packed.front());
+    packed.remove_prefix(1);
+    const KeyOutline outline = TakeOutline(packed);
+    record.revision = outline.revision;
+    record.tombstone = outline.tombstone;
+    record.key = outline.key;
+    record.create_revision = outline.create_revision;
+    record.mod_revision = outline.mod_revision;
+    record.version = outline.version;
+    record.lease = outline.lease;
+    content.value_digests.push_back(outline.value_digest());
+  }
+  return content;
 }
 
 Status ForEachRecordCopy(const ReadableFile& file, std::uint64_t page_size,

@@ -21,6 +21,9 @@ struct KeyLeaf {
   bool is_whole = false;  // as in LeafRecords
   bool has_suspects = false;
   bool starts_with_bump = false;
+  // For each record its trust and its packed outline, so that the leaf need not be read again. Empty
+  // if the leaf is damaged, or if memory is short.
+  std::string outlines;
 
   // The rest is what the trees say about it (leaf_coverage.h).
   bool is_linked = false;       // The tree that etcd would open leads to it.
@@ -50,6 +53,8 @@ struct PageScan {
   // The highest revision that is missing inside a whole leaf. Only a compaction explains that.
   std::uint64_t highest_skipped = 0;
 
+  std::uint64_t outline_bytes = 0;
+
   // Both return nullptr for any other page.
   KeyLeaf* FindLeaf(std::uint64_t page);
   const KeyBranch* FindBranch(std::uint64_t page) const;
@@ -61,7 +66,15 @@ Result<PageScan> ScanPages(const ReadableFile& file, std::uint64_t page_size,
 
 struct LeafContent : LeafRecords {
   Bytes bytes;  // The views of the records point into these.
+  // Only if the records come from outlines, and therefore lack their values and raw bytes.
+  std::vector<std::uint64_t> value_digests = {};
+
+  bool has_values() const { return value_digests.empty(); }
 };
+
+// Returns the content without the values. It reads the file only for a leaf without outlines.
+Result<LeafContent> RecallKeyLeaf(const ReadableFile& file, std::uint64_t page_size,
+                                  const KeyLeaf& leaf);
 
 // Error "bolt-page" (kDataDamaged) if the leaf is no longer what the scan found.
 Result<LeafContent> ReadKeyLeaf(const ReadableFile& file, std::uint64_t page_size,

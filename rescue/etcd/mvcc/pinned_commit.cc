@@ -87,6 +87,7 @@ class PinnedDatabase final : public ReadableFile {
       : data_(data), path_(path), state_(std::move(state)), harmless_(meta) {}
 
   std::uint64_t size() const override { return state_.file->size(); }
+  void WillRead(const ByteRange& range) const override { state_.file->WillRead(range); }
   Result<std::size_t> ReadAt(std::uint64_t offset, std::span<std::byte> into) const override {
     std::size_t count = std::min<std::uint64_t>(size() - std::min(offset, size()), into.size());
     if (!state_.is_copied) {

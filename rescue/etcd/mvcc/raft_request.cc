@@ -305,6 +305,18 @@ Result<Request> DecodeRequest(ByteView data) {
               "cannot decode a WAL entry: it is not a valid etcd request");
 }
 
+bool IsRoutineRequest(ByteView data) {
+  bool is_routine = true;
+  const Status read = ReadFields(data, kMessage, [&](ProtoReader& field) {
+    const std::uint32_t tag = field.tag();
+    is_routine = is_routine && (tag == kIdField || tag == kHeaderField || tag == kLeaseCheckpointField ||
+                                (tag >= kRangeField && tag <= kLeaseRevokeField));
+    field.skip();
+    return true;
+  });
+  return read && is_routine;
+}
+
 Bytes EncodeClusterVersion(const std::string& version, std::size_t spare) {
   std::string set;
   ProtoWriter(set).add_bytes(1, version);

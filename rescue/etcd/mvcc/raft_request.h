@@ -102,6 +102,9 @@ struct Request : AnyRequest {
 // Fails ("bad-request", kDataDamaged) for bytes that are neither form; the caller goes on.
 Result<Request> DecodeRequest(ByteView data);
 
+// Returns true for a request that concerns only keys and leases, as almost all do.
+bool IsRoutineRequest(ByteView data);
+
 // The request that sets this version; it ends with so many zeros that etcd reads nothing in, whatever
 // they become.
 Bytes EncodeClusterVersion(const std::string& version, std::size_t spare);

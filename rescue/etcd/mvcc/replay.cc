@@ -331,13 +331,16 @@ std::span<const HeldRecord> HeldRecords::Of(std::uint64_t revision) const {
   return {found.begin(), found.end()};
 }
 
+KeyState StateOf(const KeyOutline& record) {
+  if (record.tombstone) return {};
+  return {record.create_revision, record.mod_revision, record.version, record.lease,
+          record.value_digest()};
+}
+
+KeyState StateOf(const KeyRecord& record) { return StateOf(OutlineOf(record, {.value_crc = true})); }
+
 HeldRecord HeldOf(const etcd::KeyRecord& record) {
-  HeldRecord held{record.revision, std::string(AsText(record.key)), {}};
-  if (!record.tombstone) {
-    held.state = {record.create_revision, record.mod_revision, record.version, record.lease,
-                  DigestOf(record.value)};
-  }
-  return held;
+  return {record.revision, std::string(AsText(record.key)), StateOf(record)};
 }
 
 bool IsSame(const WrittenRecord& written, const HeldRecord& held) {

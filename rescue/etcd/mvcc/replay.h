@@ -12,6 +12,7 @@
 #pragma once
 
 #include "rescue/etcd/mvcc/admission.h"
+#include "rescue/etcd/mvcc/key_outline.h"
 
 namespace rescue::etcd {
 
@@ -97,6 +98,9 @@ struct HeldRecord {
   KeyState state;
 };
 
+// The outline must have its `value_crc`.
+KeyState StateOf(const KeyOutline& record);
+KeyState StateOf(const KeyRecord& record);
 HeldRecord HeldOf(const etcd::KeyRecord& record);
 bool IsSame(const WrittenRecord& written, const HeldRecord& held);
 

@@ -1,5 +1,5 @@
 // The fast way to decode a record, for loops over millions of them. It is inline so that the fields
-// which a caller does not use cost nothing. Private to this library.
+// which a caller does not use cost nothing.
 #pragma once
 
 #include "rescue/etcd/mvcc/key_record.h"

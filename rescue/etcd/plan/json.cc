@@ -138,14 +138,6 @@ json SnapJson(const raftlog::SnapFile& snap) {
           {"cluster_version", snap.store.cluster_version}};
 }
 
-json KeyJson(const ListedKey& key) {
-  json document = {{"key", ToBase64(key.key)},         {"create_revision", key.create_revision},
-                   {"mod_revision", key.mod_revision}, {"version", key.version},
-                   {"lease", Hex16(key.lease)},        {"value_size", key.value_size}};
-  if (key.value) document["value"] = ToBase64(*key.value);
-  return document;
-}
-
 // Each of a report's own peer URLs is compared with all that the other reports list.
 constexpr std::size_t kMaxOwnPeerUrls = 1000;
 
@@ -436,12 +428,30 @@ json ToJson(const SnapshotStatus& status) {
   return document;
 }
 
-json ToJson(const KeyListing& range) {
-  return {{"revision", range.revision},
-          {"latest_revision", range.latest_revision},
-          {"compact_revision", range.compact_revision},
-          {"matching", range.matching},
-          {"keys", List(range.keys, KeyJson)}};
+json ToJsonWithoutKeys(const KeyListing& listing) {
+  return {{"revision", listing.revision},
+          {"latest_revision", listing.latest_revision},
+          {"compact_revision", listing.compact_revision},
+          {"matching", listing.matching},
+          {"keys", json::array()}};
+}
+
+// Base64 and hexadecimal digits need no escaping.
+std::string KeyJsonText(const KeyListing& listing, std::size_t position, std::string_view indent) {
+  const ListedKey& key = listing.keys[position];
+  const std::string value = listing.values.empty() ? ""
+          : fmt::format("{}  \"value\": \"{}\",\n", indent, ToBase64(listing.values[position]));
+  return fmt::format(
+      "{0}{{\n"
+      "{0}  \"create_revision\": {1},\n"
+      "{0}  \"key\": \"{2}\",\n"
+      "{0}  \"lease\": \"{3:016x}\",\n"
+      "{0}  \"mod_revision\": {4},\n{5}"
+      "{0}  \"value_size\": {6},\n"
+      "{0}  \"version\": {7}\n"
+      "{0}}}",
+      indent, key.create_revision, ToBase64(key.key), key.lease, key.mod_revision, value,
+      key.value_size, key.version);
 }
 
 json ToJson(const PrefixUsage& row) {

@@ -9,6 +9,7 @@
 #include "rescue/etcd/mvcc/usage.h"
 #include "rescue/etcd/plan/keys_json.h"
 #include "rescue/etcd/plan/plan.h"
+#include "rescue/etcd/mvcc/key_listing.h"
 
 namespace rescue::etcd {
 
@@ -27,7 +28,10 @@ std::string_view Name(raftlog::LogEndKind kind);
 nlohmann::json ToJson(const KeySpaceHash& hash);
 nlohmann::json ToJson(const SnapshotStatus& status);
 // Keys and values are base64, as in etcd's own JSON.
-nlohmann::json ToJson(const KeyListing& range);
+// With an empty list of keys, because the document for millions of them would take gigabytes.
+nlohmann::json ToJsonWithoutKeys(const KeyListing& listing);
+// One element of that list, as JsonText would print it with this indentation.
+std::string KeyJsonText(const KeyListing& listing, std::size_t position, std::string_view indent);
 // Prefixes are printable text, with \xNN for other bytes.
 nlohmann::json ToJson(const PrefixUsage& row);
 nlohmann::json ToJson(const Usage& usage);

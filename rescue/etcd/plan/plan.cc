@@ -177,6 +177,7 @@ Result<Rehearsal> RehearseOn(const FileView& data, const Findings& before, Plan&
   if (!overlay) return RehearsalFailed(overlay.error().message);
   InspectOptions options;
   options.node = before.node;
+  options.earlier = &before;
   const bool only_commit = OnlyCommitIsNew(before, plan);
   // One that is made anew is small.
   options.check_backend = plan.backend_pages > 0 && !only_commit &&

@@ -126,6 +126,7 @@ bool ResumeAfterEnd(const AfterEnd& after, std::uint64_t index, Log& log) {
       std::ranges::lower_bound(after.entries, after.unbroken_from, {}, &EntryRef::index),
       after.entries.end());
   if (after.hard_state) log.hard_state = after.hard_state;
+  log.resumption.reset();
   return true;
 }
 

@@ -131,24 +131,42 @@ Result<SnapshotMark> DecodeSnapshotMark(ByteView bytes) {
   return mark;
 }
 
+// The bytes that the old window and the new one share are not read again.
+Status FrameReader::MoveWindow(std::uint64_t start, std::uint64_t end, std::uint64_t needed_end) {
+  std::uint64_t shared = std::max(start, buffer_offset_);
+  std::uint64_t shared_end = std::min(end, buffer_offset_ + std::exchange(buffered_, 0));
+  if (buffer_.size() < end - start) buffer_.resize(end - start);
+  if (shared < shared_end) {
+    std::memmove(&buffer_[shared - start], &buffer_[shared - buffer_offset_], shared_end - shared);
+  } else {
+    shared = shared_end = start;
+  }
+  buffer_offset_ = start;
+  for (const auto& [from, until] : {std::pair(start, shared), std::pair(shared_end, end)}) {
+    if (from == until) continue;
+    ASSIGN_OR_RETURN(const std::size_t got,
+                     file_.ReadAt(from, std::span(buffer_).subspan(from - start, until - from)));
+    if (from + got == until) continue;
+    end = from + got;
+    if (end >= needed_end) break;
+    return Fail(ErrorKind::kOther, "io",
+                fmt::format("read {} bytes at offset {}: short read of {}", until - from, from,
+                            Plural(got, "# byte", "# bytes")),
+                "the file changed while it was being read; stop etcd first");
+  }
+  buffered_ = end - start;
+  return {};
+}
+
 Result<ByteView> FrameReader::Peek(std::uint64_t offset, std::uint64_t count) {
   if (offset >= file_.size()) return ByteView();
   count = std::min(count, file_.size() - offset);
-  if (offset < buffer_offset_ || offset + count > buffer_offset_ + buffer_.size()) {
-    // Who goes back, record by record, wants those before this one next.
-    const std::uint64_t before = offset < buffer_offset_ ? std::min(offset, kWindowBytes / 2) : 0;
-    const std::uint64_t want =
-        std::min(std::max(before + count, kWindowBytes), file_.size() - offset + before);
-    buffer_.resize(static_cast<std::size_t>(want));
-    buffer_offset_ = offset - before;
-    ASSIGN_OR_RETURN(const std::size_t got, file_.ReadAt(buffer_offset_, buffer_));
-    buffer_.resize(got);
-    if (got < before + count) {
-      return Fail(ErrorKind::kOther, "io",
-                  fmt::format("read {} bytes at offset {}: short read of {}", want, buffer_offset_,
-                              Plural(got, "# byte", "# bytes")),
-                  "the file changed while it was being read; stop etcd first");
-    }
+  if (offset < buffer_offset_ || offset + count > buffer_offset_ + buffered_) {
+    // A reader that goes back record by record needs the bytes before this one next.
+    const bool goes_back = offset < buffer_offset_;
+    const std::uint64_t start = goes_back ? offset - std::min(offset, kWindowBytes) : offset;
+    const std::uint64_t end = offset + count + (goes_back ? 0 : kWindowBytes);
+    RETURN_IF_ERROR(MoveWindow(start, std::min(end, file_.size()), offset + count));
   }
   return ByteView(buffer_).subspan(static_cast<std::size_t>(offset - buffer_offset_),
                                    static_cast<std::size_t>(count));

@@ -95,8 +95,11 @@ class FrameReader {
   std::uint64_t file_size() const { return file_.size(); }
 
  private:
+  Status MoveWindow(std::uint64_t start, std::uint64_t end, std::uint64_t needed_end);
+
   const ReadableFile& file_;
   Bytes buffer_;
+  std::uint64_t buffered_ = 0;  // valid bytes at the start of the buffer
   std::uint64_t buffer_offset_ = 0;
 };
 

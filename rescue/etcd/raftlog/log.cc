@@ -86,8 +86,11 @@ Result<ByteView> EntryReader::ReadData(const EntryRef& ref) {
     open_ = std::make_unique<OpenSegment>(ref.segment, std::move(file));
   }
   // Sized when the log was read, so a file that changed since cannot ask for more memory.
-  const std::uint64_t limit = ref.data_offset + ref.data_size - ref.record_offset + kMiB;
-  ASSIGN_OR_RETURN(const Frame frame, open_->frames.Read(ref.record_offset, limit));
+  const std::uint64_t size = ref.data_offset + ref.data_size - ref.record_offset;
+  // The whole record in one read, also if the caller goes backwards.
+  constexpr std::uint64_t kLongestPadding = 7;
+  RETURN_IF_ERROR(open_->frames.Peek(ref.record_offset, size + kLongestPadding));
+  ASSIGN_OR_RETURN(const Frame frame, open_->frames.Read(ref.record_offset, size + kMiB));
   if (frame.kind != FrameKind::kFrame) return LogChanged(path, ref);
   const auto record = DecodeRecord(frame.record());
   if (!record || record->type != static_cast<std::uint64_t>(RecordType::kEntry)) {

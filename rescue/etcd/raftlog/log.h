@@ -27,6 +27,7 @@ struct Segment {
   std::uint64_t size = 0;  // of the file, bytes
   std::uint64_t used = 0;  // end of its last good record
   std::uint64_t records = 0;
+  std::optional<FileVersion> version = {};
 };
 
 // Where one entry lies. Offsets are absolute in the segment's file. A log has millions of them.
@@ -36,7 +37,8 @@ struct EntryRef {
   std::uint32_t record_offset = 0;  // of the frame's length word
   std::uint32_t data_offset = 0;    // of the entry's data
   std::uint32_t data_size = 0;      // bytes; 0 = no operation
-  std::uint32_t segment : 24 = 0;   // in Log::segments
+  std::uint32_t segment : 23 = 0;   // in Log::segments
+  bool is_routine : 1 = false;  // as ReadOptions::is_routine has said
   EntryType type = EntryType::kNormal;
 
   bool has_request() const { return type == EntryType::kNormal && data_size > 0; }
@@ -125,6 +127,13 @@ struct Log {
   LogEnd end;
   std::vector<std::string> notes;  // one line each: ignored files, oddities that etcd tolerates
 
+  // What ReadLog needs to go on at `end`. Code that replaces `entries` must reset it.
+  struct Resumption {
+    std::uint32_t checksum = 0;  // of the last segment's bytes before the end
+    std::uint64_t last_committed_entry = 0;
+  };
+  std::optional<Resumption> resumption;
+
   // The newest mark that etcd would start from: the highest index that the last hard state has
   // committed; nullptr when there is none. etcd: wal/wal.go, ValidSnapshotEntries.
   const SnapshotMark* newest_mark() const;
@@ -147,6 +156,11 @@ struct ReadOptions {
   std::uint64_t max_segment_bytes = std::uint64_t{1} << 30;
   std::uint64_t max_record_bytes = std::uint64_t{256} << 20;
   std::uint64_t max_entries = std::uint64_t{8} << 20;  // 32 bytes of memory each
+
+  // Marks the requests that the caller will not have to read a second time.
+  bool (*is_routine)(ByteView request) = nullptr;
+  // A result for the same directory. If its records are still there, reading goes on after them.
+  const Log* earlier = nullptr;
 };
 
 // Reads all segments in `wal_directory`, streaming. Damage does not fail: it ends the log (LogEnd).
@@ -154,6 +168,9 @@ struct ReadOptions {
 // the metadata record), both kDataDamaged; "log-too-large"; or the view's own errors.
 Result<Log> ReadLog(const FileView& view, std::string_view wal_directory,
                     const ReadOptions& options = {});
+
+// Reads only as far as the first metadata record. Errors: those of ReadLog.
+Result<Metadata> ReadMetadata(const FileView& view, std::string_view wal_directory);
 
 // What lies after the end of a corrupt log. etcd cannot read it, but it shows what was written.
 struct AfterEnd {

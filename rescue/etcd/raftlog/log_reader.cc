@@ -4,6 +4,7 @@
 #include "rescue/common/base/checksum.h"
 #include "rescue/etcd/raftlog/frame.h"
 #include "rescue/etcd/raftlog/log.h"
+#include "rescue/common/base/activity.h"
 
 namespace rescue::raftlog {
 namespace {
@@ -22,6 +23,17 @@ struct Damage {
   std::string what;
 };
 
+Result<std::uint32_t> ChecksumOfStart(const ReadableFile& file, std::uint64_t size) {
+  ReadBuffer buffer(256 * kKiB);
+  std::uint32_t checksum = 0;
+  for (std::uint64_t at = 0; at < size; at += buffer.bytes().size()) {
+    const auto piece = buffer.bytes().first(std::min(buffer.bytes().size(), size - at));
+    ASSIGN_OR_RETURN(const std::size_t got, file.ReadAt(at, piece));
+    checksum = Crc32c(checksum, piece.first(got));
+  }
+  return checksum;
+}
+
 class LogScanner {
  public:
   LogScanner(const FileView& view, std::string_view directory, const ReadOptions& options)
@@ -32,8 +44,9 @@ class LogScanner {
   Result<Log> Run() {
     RETURN_IF_ERROR(ListSegments());
     RETURN_IF_ERROR(CheckSizes());
-    while (true) {
-      const std::uint64_t end_before = offset_;
+    ASSIGN_OR_RETURN(const bool can_resume, HasEarlierRecords());
+    if (can_resume) Resume();
+    for (std::uint64_t end_before = 0;; end_before = std::exchange(offset_, 0)) {
       RETURN_IF_ERROR(ScanSegment());
       if (damage_ && number_ > 0 && offset_ == 0 && damage_->code == "log-crc-mismatch") {
         // Not continued by the next segment: the records between them are lost, so the log ends in
@@ -60,7 +73,19 @@ class LogScanner {
     }
     RETURN_IF_ERROR(Finish());
     DropSuperseded();
+    if (is_last() && offset_ > 0 && !log_.entries.empty()) {
+      log_.resumption = {checksum_, last_committed_entry_};
+    }
     return std::move(log_);
+  }
+
+  Result<Metadata> FindMetadata() {
+    RETURN_IF_ERROR(ListSegments());
+    stops_at_metadata_ = true;
+    RETURN_IF_ERROR(ScanSegment());
+    if (metadata_) return log_.metadata;
+    ASSIGN_OR_RETURN(const Log log, ReadLog(view_, log_.directory));
+    return log.metadata;
   }
 
  private:
@@ -100,6 +125,7 @@ class LogScanner {
     for (Segment& segment : log_.segments) {
       ASSIGN_OR_RETURN(const auto file, view_.Open(segment.path));
       segment.size = file->size();
+      segment.version = file->version();
       if (segment.size > options_.max_segment_bytes) {
         return Fail(
             ErrorKind::kRefused, "log-too-large",
@@ -111,7 +137,55 @@ class LogScanner {
     }
     // Growing would copy them, and need twice the memory; what is not used costs none.
     log_.entries.reserve(std::min(total / kSmallEntry, options_.max_entries));
+    activity_.emplace("reading the WAL", total);
     return {};
+  }
+
+  // Returns true if the files still begin with all records of the earlier result.
+  Result<bool> HasEarlierRecords() const {
+    const Log* const earlier = options_.earlier;
+    if (earlier == nullptr || !earlier->resumption) return false;
+    if (earlier->segments.size() > log_.segments.size()) return false;
+    const std::size_t last = earlier->segments.size() - 1;
+    for (std::size_t i = 0; i <= last; ++i) {
+      const Segment& before = earlier->segments[i];
+      if (before.path != log_.segments[i].path || before.used == 0) return false;
+      if (i < last && !IsSameVersion(before.version, log_.segments[i].version)) return false;
+    }
+    const ByteRange records{0, earlier->end.offset};
+    const auto differences =
+        FindDifferences(earlier->segments[last].version, log_.segments[last].version);
+    if (differences) {
+      return std::ranges::none_of(*differences, std::bind_front(&ByteRange::Overlaps, records));
+    }
+    // The file was written to, so only its content can tell.
+    ASSIGN_OR_RETURN(const auto file, view_.Open(log_.segments[last].path));
+    if (last == 0 || file->size() < records.length) return false;
+    ASSIGN_OR_RETURN(const std::uint32_t checksum, ChecksumOfStart(*file, records.length));
+    return checksum == earlier->resumption->checksum;
+  }
+
+  void Resume() {
+    const Log& earlier = *options_.earlier;
+    for (std::size_t i = 0; i < earlier.segments.size(); ++i) {
+      log_.segments[i].used = earlier.segments[i].used;
+      log_.segments[i].records = earlier.segments[i].records;
+    }
+    log_.metadata = earlier.metadata;
+    metadata_ = log_.metadata_record = earlier.metadata_record;
+    log_.hard_state = earlier.hard_state;
+    log_.marks = earlier.marks;
+    log_.entries = earlier.entries;
+    log_.entries_before_gap = earlier.entries_before_gap;
+    log_.wire_form = earlier.wire_form;
+    log_.end.lacks_crc_record = earlier.end.lacks_crc_record;
+    log_.end.lacks_metadata_record = earlier.end.lacks_metadata_record;
+    number_ = earlier.end.segment;
+    offset_ = earlier.end.offset;
+    crc_ = earlier.end.crc;
+    checksum_ = earlier.resumption->checksum;
+    last_committed_entry_ = earlier.resumption->last_committed_entry;
+    for (const SnapshotMark& mark : log_.marks) highest_mark_ = std::max(highest_mark_, mark.index);
   }
 
   bool is_last() const { return number_ + 1 == log_.segments.size(); }
@@ -120,9 +194,11 @@ class LogScanner {
     Segment& segment = log_.segments[number_];
     ASSIGN_OR_RETURN(const auto file, view_.Open(segment.path));
     FrameReader reader(*file);
-    offset_ = 0;
-    log_.end.lacks_crc_record = log_.end.lacks_metadata_record = true;
-    while (true) {
+    if (offset_ == 0) {
+      log_.end.lacks_crc_record = log_.end.lacks_metadata_record = true;
+      checksum_ = 0;
+    }
+    while (!stops_at_metadata_ || !metadata_) {
       auto frame = reader.Read(offset_, options_.max_record_bytes);
       if (!frame) return Fail(std::move(frame.error().Within("read the WAL: " + segment.path)));
       if (frame->kind == FrameKind::kZeroWord || frame->kind == FrameKind::kEndOfFile) break;
@@ -140,10 +216,16 @@ class LogScanner {
             "etcd does not write a WAL of this size; check where the files came from");
       }
       if (damage_) break;
+      if (is_last()) {
+        const ul64 word = EncodeLengthWord(frame->size.record);
+        checksum_ = Crc32c(Crc32c(checksum_, BytesOf(word)), frame->payload);
+      }
+      if (activity_) activity_->Advance(frame->size.frame());
       offset_ += frame->size.frame();
       ++segment.records;
     }
     segment.used = offset_;
+    if (!file->destroyed().empty()) segment.version.reset();
     if (!damage_ && offset_ == 0) {
       log_.notes.push_back(fmt::format("{} contains no records", segment.path));
     }
@@ -218,11 +300,13 @@ class LogScanner {
     ref.term = outline->term;
     ref.index = outline->index;
     ref.type = outline->type;
-    ref.segment = number_;
+    ref.segment = number_ & 0x7f'ffffU;
     ref.record_offset = static_cast<std::uint32_t>(frame.offset);
     ref.data_offset = static_cast<std::uint32_t>(frame.offset + kLengthWordBytes +
                                                  record.data_offset + outline->data_offset);
     ref.data_size = static_cast<std::uint32_t>(outline->data_size);
+    ref.is_routine = ref.has_request() && options_.is_routine != nullptr &&
+                     options_.is_routine(record.data.subspan(outline->data_offset, ref.data_size));
     log_.entries.push_back(ref);
     if (outline->type == EntryType::kNormal) {
       log_.wire_form = outline->form;
@@ -379,6 +463,9 @@ class LogScanner {
   std::optional<Bytes> metadata_;
   std::optional<Damage> damage_;
   bool too_many_records_ = false;
+  bool stops_at_metadata_ = false;
+  std::uint32_t checksum_ = 0;  // as in Log::Resumption
+  std::optional<Activity> activity_;
 };
 
 }  // namespace
@@ -386,6 +473,10 @@ class LogScanner {
 Result<Log> ReadLog(const FileView& view, std::string_view wal_directory,
                     const ReadOptions& options) {
   return LogScanner(view, wal_directory, options).Run();
+}
+
+Result<Metadata> ReadMetadata(const FileView& view, std::string_view wal_directory) {
+  return LogScanner(view, wal_directory, {}).FindMetadata();
 }
 
 }  // namespace rescue::raftlog

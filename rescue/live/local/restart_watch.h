@@ -2,6 +2,7 @@
 #pragma once
 
 #include "rescue/repair/datadir/data_dir.h"
+#include "rescue/etcd/raftlog/log.h"
 
 namespace rescue::live {
 
@@ -11,9 +12,9 @@ Fact WouldBeRestarted(const datadir::Target& target, pid_t process);
 bool WaitForSuccessor(const datadir::Target& target);
 
 // Returns the newest term in the WAL, or the largest number if the WAL cannot be read.
-std::uint64_t NewestTerm(const datadir::Target& target);
+std::uint64_t NewestTerm(const datadir::Target& target, const raftlog::Log* earlier);
 // Waits until an etcd runs on this data and is the leader, which shows in a WAL entry of a term
 // after `term`. Returns false after a minute, or if a signal arrives.
-bool WaitUntilItLeads(const datadir::Target& target, std::uint64_t term);
+bool WaitUntilItLeads(const datadir::Target& target, std::uint64_t term, const raftlog::Log* earlier);
 
 }  // namespace rescue::live

@@ -105,7 +105,7 @@ bool MatchHashes(const OldData& data, const std::string& endpoint, EtcdClient& c
   const auto hash_own = [&](std::optional<std::uint64_t> compacted) -> Result<etcd::KeySpaceHash> {
     ASSIGN_OR_RETURN(const auto file, data.files->Open(data.findings->backend_path));
     ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(*file));
-    return etcd::HashKeySpace(database, {.compact_revision = compacted, .progress = {}});
+    return etcd::HashKeySpace(database, {.compact_revision = compacted});
   };
   Result<etcd::KeySpaceHash> own;
   Result<KeyHash> theirs;

@@ -9,6 +9,7 @@
 #include "rescue/live/undelete/content.h"
 #include "rescue/live/undelete/helm.h"
 #include "rescue/live/undelete/incidents.h"
+#include "rescue/etcd/mvcc/key_outline.h"
 
 namespace rescue::undelete {
 namespace {
@@ -118,10 +119,13 @@ Status DeletedObjects::ChoosePrefix() {
   if (!source_.has_wal) {
     ASSIGN_OR_RETURN(const auto file, source_.data.Open(etcd::kBackendPath));
     ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(*file));
-    RETURN_IF_ERROR(etcd::ForEachKeyRecord(database, [&](const etcd::KeyRecord& record) {
+    // The order does not matter, so the filter does the work.
+    const auto note = [&](const etcd::KeyRecord& record) {
+      if (seen_prefixes_.size() >= kMaxPrefixes) return false;
       seen_prefixes_.emplace(kubernetes::DetectPrefix(AsText(record.key), record.value));
-      return seen_prefixes_.size() < kMaxPrefixes;
-    }));
+      return false;
+    };
+    RETURN_IF_ERROR(etcd::ForEachWantedRecord(database, {}, note, {}));
     seen_prefixes_.erase("");
   }
   // The WAL of a member that was just restored shows no prefix.

@@ -35,6 +35,7 @@ class BorrowedFile final : public ReadableFile {
  public:
   explicit BorrowedFile(const ReadableFile& file) : file_(file) {}
   std::uint64_t size() const override { return file_.size(); }
+  void WillRead(const ByteRange& range) const override { file_.WillRead(range); }
   Result<std::size_t> ReadAt(std::uint64_t offset, std::span<std::byte> into) const override {
     return file_.ReadAt(offset, into);
   }

@@ -7,6 +7,8 @@
 #include "rescue/etcd/mvcc/key_filter.h"
 #include "rescue/etcd/mvcc/page_scan.h"
 #include "rescue/etcd/mvcc/stable_read.h"
+#include "rescue/etcd/mvcc/key_outline.h"
+#include "rescue/common/base/activity.h"
 
 namespace rescue::undelete {
 namespace {
@@ -27,6 +29,7 @@ class ReadsAhead final : public ReadableFile {
   ReadsAhead(const ReadableFile& file, std::span<std::byte> room) : file_(file), room_(room) {}
 
   std::uint64_t size() const override { return file_.size(); }
+  void WillRead(const ByteRange& range) const override { file_.WillRead(range); }
   Result<std::size_t> ReadAt(std::uint64_t offset, std::span<std::byte> into) const override {
     // Not while it reads the meta pages: their tree has to be read after them.
     const bool goes_on = offset == std::exchange(end_, offset + into.size()) && offset > kMiB;
@@ -49,6 +52,17 @@ class ReadsAhead final : public ReadableFile {
   mutable std::uint64_t end_ = 0;    // of the last read
 };
 
+bolt::Swept SweepKeyBucket(const FileView& data, std::string_view path,
+                           const etcd::OutlineRequest& revisions,
+                           const std::function<bool(ByteView key, ByteView value)>& wants,
+                           const std::function<bool(const etcd::KeyRecord&)>& visit) {
+  const auto file = data.Open(path);
+  const auto database = file ? bolt::Database::Open(**file) : Fail(file.error());
+  if (!database) return {};
+  const auto keys = database->FindBucket(AsBytes(etcd::kKeyBucket));
+  return keys && *keys ? etcd::SweepRecords(**keys, revisions, wants, visit) : bolt::Swept();
+}
+
 // The records of the key space from a revision on, up to another one. In pieces: each is read before
 // etcd's next transaction ends. Only what `matters` is decoded; `make` says what is to be kept of
 // it, or nothing; `take` gets that.
@@ -56,11 +70,20 @@ template <typename Make, typename Take>
 Status ForEachRecordBeside(const FileView& data, std::string_view path, std::uint64_t first,
                            std::uint64_t last, const auto& matters, const Make& make,
                            const Take& take) {
-  const auto start = etcd::EncodeRevision({first, 0});
-  Bytes from(start.begin(), start.begin() + etcd::kRevisionSize);
+  const bolt::Swept swept =
+      SweepKeyBucket(data, path, {first, last}, std::cref(matters), [&](const etcd::KeyRecord& record) {
+        if (auto kept = make(record)) take(*std::move(kept));
+        return true;
+      });
+  Bytes from = swept.records > 0 ? swept.last_key : etcd::StartOfRevision(first);
+  if (swept.records > 0) from.push_back(std::byte{0});
+  const auto bounds = ReadBoundsBeside(data, path);
+  const std::uint64_t oldest = bounds ? std::max(first, bounds->compacted) : 0;
+  const auto position = [&](std::uint64_t revision) { return revision - std::min(revision, oldest); };
+  Activity activity("reading the keys", bounds ? position(std::min(last, bounds->latest)) : 0);
   std::size_t most = kMostAtOnce;
   ReadBuffer room(64 * kKiB);
-  for (bool is_through = false; !is_through;) {
+  for (bool is_through = swept.is_finished; !is_through;) {
     std::vector<typename std::invoke_result_t<Make, const etcd::KeyRecord&>::value_type> piece;
     std::size_t count = 0;
     Bytes next;
@@ -100,6 +123,7 @@ Status ForEachRecordBeside(const FileView& data, std::string_view path, std::uin
     }
     most = std::min(2 * most, kMostAtOnce);
     for (auto& kept : piece) take(std::move(kept));
+    if (const auto reached = etcd::DecodeRevision(next)) activity.Reach(position(reached->main));
     next.push_back(std::byte{0});  // the one behind it
     from = std::move(next);
   }
@@ -308,9 +332,11 @@ Status FindVanished(const FileView& data, std::string_view path, const ReadableF
       }));
   ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(snapshot));
   KeyCopies vanished;
-  RETURN_IF_ERROR(etcd::ForEachKeyRecord(database, [&](const etcd::KeyRecord& record) {
+  const auto is_gone = [&](const etcd::KeyRecord& record) {
+    return !living.contains(kHash(AsText(record.key))) && wants(AsText(record.key));
+  };
+  RETURN_IF_ERROR(etcd::ForEachWantedRecord(database, {}, is_gone, [&](const etcd::KeyRecord& record) {
     const std::string key(AsText(record.key));
-    if (living.contains(kHash(AsText(record.key))) || !wants(key)) return true;
     if (record.tombstone) {
       vanished.erase(key);
     } else {

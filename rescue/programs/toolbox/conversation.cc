@@ -351,6 +351,7 @@ bool Conversation::LeaveConsentToPrompt(const Error& refusal) {
 // Where it ends for want of a name, once more with that of this machine.
 Status Conversation::RunPipeline() {
   StageLines lines(talk_, /*brief=*/!words_.places.verbose, !words_.places.progress.empty());
+  request_->kept_findings = std::make_shared<session::KeptFindings>();
   Status status = session::Run(*request_, lines, outcome_);
   if (!status && LeaveConsentToPrompt(status.error())) {
     outcome_ = {};

@@ -63,8 +63,8 @@ struct KeysCommand {
                                     .limit = limit.value_or(is_screen ? kKeysOnAScreen : 0),
                                     .revision = revision,
                                     .values = values};
-    ASSIGN_OR_RETURN(const auto range, etcd::ListKeys(database, wanted));
-    found.Take(range);
+    ASSIGN_OR_RETURN(found.keys, etcd::ListKeys(database, wanted));
+    found.document = etcd::ToJsonWithoutKeys(*found.keys);
     return {};
   }
 };

@@ -13,6 +13,7 @@
 #include "rescue/repair/observe/member_data.h"
 #include "rescue/repair/report/disk.h"
 #include "rescue/repair/session/open_file.h"
+#include "rescue/programs/toolbox/print_keys.h"
 
 namespace rescue::cli {
 namespace {
@@ -80,6 +81,7 @@ int ShowFound(const PlaceWords& words, const char* name, bool has_written,
   // What was found may only follow from what could not be read.
   if (!status && IsReadError(status.error()) && !found.says_what_failed) found = {};
   return Finish(status, has_written, [&](Console& out) {
+    if (!words.json && found.keys) PrintKeys(*found.keys, out);
     if (!words.json) return out.Lines(found.lines);
     // The frame is that of every other command (report/report.h).
     nlohmann::json document = report::FrameJson(name, status);
@@ -87,6 +89,7 @@ int ShowFound(const PlaceWords& words, const char* name, bool has_written,
       if (outcome.disk) document["disks"].push_back(report::ToJson(outcome.disk->found));
     }
     if (!found.document.empty()) document[name] = found.document;
+    if (found.keys) return PrintKeysInDocument(*found.keys, document, out);
     out.Line(JsonText(document));
   });
 }

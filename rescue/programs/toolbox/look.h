@@ -18,6 +18,8 @@ namespace rescue::cli {
 struct Found {
   nlohmann::json document = nlohmann::json::object();
   std::vector<std::string> lines;
+  // These are printed one by one: before the lines, or into the list "keys" of the document.
+  std::optional<etcd::KeyListing> keys;
   bool says_what_failed = false;  // so it stands also when something could not be read
 
   void Take(const auto& value) {

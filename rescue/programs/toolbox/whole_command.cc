@@ -216,6 +216,7 @@ std::vector<WholeCommand> FindWholeCommands(Request request, const Outcome& outc
   request.confirm = nullptr;
   request.quick = false;
   request.change.confirmed_plan.clear();
+  if (!request.kept_findings) request.kept_findings = std::make_shared<session::KeptFindings>();
   Search search;
   if (error.code == "no-target") {
     search.Plan({std::move(request), {}});

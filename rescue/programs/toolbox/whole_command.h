@@ -1,5 +1,6 @@
 // Finds all options that a refused `plan` or `apply` needs. The pipeline stops at its first refusal,
-// so this adds the options for that one and plans again, read-only, until the plan succeeds.
+// so this adds the options for that one and plans again, read-only, until the plan succeeds. All these
+// plans are made from the findings of one inspection (Request::kept_findings).
 #pragma once
 
 #include "rescue/repair/session/pipeline.h"

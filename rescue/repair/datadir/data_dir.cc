@@ -91,9 +91,9 @@ Result<node::Layout> FindLayout(const FileView& volume, const std::string& data_
   std::set<const node::NodeKind*> kinds;
   std::set<std::uint64_t> clusters;
   for (const node::Layout& one : all) {
-    const auto log = raftlog::ReadLog(volume, JoinPath(one.data_directory, etcd::kLogDirectory));
-    if (!log || !kinds.insert(one.host.kind).second ||
-        !clusters.insert(log->metadata.cluster_id).second) {
+    const auto ids = raftlog::ReadMetadata(volume, JoinPath(one.data_directory, etcd::kLogDirectory));
+    if (!ids || !kinds.insert(one.host.kind).second ||
+        !clusters.insert(ids->cluster_id).second) {
       return found;
     }
   }

@@ -17,6 +17,7 @@ class FilePrefix final : public ReadableFile {
       : file_(std::move(file)), size_(size) {}
 
   std::uint64_t size() const override { return size_; }
+  void WillRead(const ByteRange& range) const override { file_->WillRead(range); }
   Result<std::size_t> ReadAt(std::uint64_t offset, std::span<std::byte> into) const override {
     const std::uint64_t left = size_ - std::min(offset, size_);
     return file_->ReadAt(offset, into.first(std::min<std::uint64_t>(left, into.size())));

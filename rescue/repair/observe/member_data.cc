@@ -128,8 +128,9 @@ bool IsEmpty(const etcd::Findings& findings) {
 
 }  // namespace
 
-MemberData InspectUntilSettled(const datadir::Target& target, bool check_database) {
+MemberData InspectUntilSettled(const datadir::Target& target, bool check_database, const etcd::Findings* earlier) {
   etcd::InspectOptions options;
+ options.earlier = earlier;
   options.check_backend = check_database;
   options.recover = check_database;
   options.node = datadir::EtcdOfNode(target);
@@ -140,6 +141,7 @@ MemberData InspectUntilSettled(const datadir::Target& target, bool check_databas
   std::set<std::pair<std::string, std::uint64_t>> wal_ends;
   const bool is_unchanged = datadir::ReadConsistently(target, [&] {
     data.findings = etcd::Inspect(*target.data, options);
+    options.earlier = data.findings ? &*data.findings : nullptr;
     // A starting etcd truncates its WAL and extends it again, which makes a concurrent read fail.
     if (!data.findings && data.findings.error().code == "io") return false;
     if (data.findings && !ShowsDamage(*data.findings)) return true;
@@ -155,6 +157,7 @@ MemberData InspectUntilSettled(const datadir::Target& target, bool check_databas
   // A corrupt record stays where it is, unlike one that was being written.
   if (!data.is_settled && data.findings && data.findings->log && wal_ends.size() > 1) {
     data.findings->log->end.kind = raftlog::LogEndKind::kClean;
+ data.findings->version.reset();
   }
   return data;
 }
@@ -227,7 +230,7 @@ void AddUsage(const datadir::Target& target, const etcd::Findings& findings,
 
 bool HasCommittedSince(const datadir::Target& target, const etcd::Findings& earlier) {
   if (!earlier.log || HasCorruptRecord(earlier)) return false;
-  const auto log = raftlog::ReadLog(*target.data, etcd::kLogDirectory);
+  const auto log = raftlog::ReadLog(*target.data, etcd::kLogDirectory, {.earlier = &*earlier.log});
   // etcd writes its commit index late, so a higher one alone may be from before a loss of quorum.
   return log && log->hard_state && log->hard_state->commit > earlier.LastIndex();
 }

@@ -171,7 +171,7 @@ class Observer {
     const bool needs_full_check =
         data.corruption.any() && !findings()->check && options_.advice == nullptr;
     if (needs_full_check) {
-      full = InspectUntilSettled(target_, /*check_database=*/true);
+      full = InspectUntilSettled(target_, /*check_database=*/true, findings());
       if (!full.findings || !full.is_settled) return;
       const bool needs_keys = data.summary.keys || options_.reads_keys;
       data.summary = SummarizeData(target_, *full.findings);
@@ -186,7 +186,7 @@ class Observer {
   void ConfirmNoRepair() {
     causes::Data& data = seen().data;
     const bool is_consistent = datadir::ReadConsistently(target_, [&] {
-      const MemberData fresh = InspectUntilSettled(target_, /*check_database=*/true);
+      const MemberData fresh = InspectUntilSettled(target_, /*check_database=*/true, findings());
       data.repair = fresh.findings
                         ? AssessRepair(target_, *fresh.findings, nullptr, data.alarms, data.summary)
                         : causes::Repair();

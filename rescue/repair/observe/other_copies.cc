@@ -113,7 +113,7 @@ class CopyReader {
       copy.keys = etcd::ReadKeys(data, *quick);
       return copy;
     }
-    const auto full = etcd::Inspect(data);
+    const auto full = etcd::Inspect(data, {.progress = {}, .earlier = &*quick});
     if (!full) return etcd::UnreadableCopy(label, full.error().message);
     copy = etcd::DescribeCopy(data, *full, label);
     copy.keys = etcd::ReadKeys(data, *full);
@@ -193,10 +193,10 @@ class CopyReader {
               backend->members.size() > 1);
     };
     if (backend && std::ranges::any_of(backend->members, is_known)) return true;
-    const auto log = raftlog::ReadLog(data, etcd::kLogDirectory);
+    const auto ids = raftlog::ReadMetadata(data, etcd::kLogDirectory);
     // Two single-member clusters with etcd's default flags have the same IDs.
-    return log && own_.cluster_id != 0 && log->metadata.cluster_id == own_.cluster_id &&
-           log->metadata.node_id != own_.member_id;
+    return ids && own_.cluster_id != 0 && ids->cluster_id == own_.cluster_id &&
+           ids->node_id != own_.member_id;
   }
 
   Observation& observation_;

@@ -156,28 +156,23 @@ TextLines ToText(const etcd::SnapshotStatus& status) {
   return lines;
 }
 
-TextLines ToText(const etcd::KeyListing& range) {
-  TextLines lines;
+void ForEachLine(const etcd::KeyListing& range, const std::function<void(std::string_view)>& line) {
   if (!range.keys.empty()) {
-    lines.push_back(fmt::format("{:>9} {:>9} {:>7} {:>8} {:<5} {}", "mod", "create", "version",
-                                "bytes", "lease", "key"));
+    line(fmt::format("{:>9} {:>9} {:>7} {:>8} {:<5} {}", "mod", "create", "version", "bytes", "lease", "key"));
   }
-  for (const auto& key : range.keys) {
-    lines.push_back(fmt::format(
-        "{:>9} {:>9} {:>7} {:>8} {:<5} {}", key.mod_revision, key.create_revision, key.version,
-        key.value_size, key.lease == 0 ? "-" : "yes", Printable(key.key, key.key.size() * 4)));
-    if (key.value) {
-      lines.push_back(fmt::format("{:>9} {}", "=", Printable(*key.value, key.value->size() * 4)));
-    }
+  for (std::size_t i = 0; i < range.keys.size(); ++i) {
+    const etcd::ListedKey& key = range.keys[i];
+    line(fmt::format("{:>9} {:>9} {:>7} {:>8} {:<5} {}", key.mod_revision, key.create_revision, key.version,
+        key.value_size, key.lease == 0 ? "-" : "yes", Escaped(AsText(key.key))));
+    if (!range.values.empty()) line(fmt::format("{:>9} {}", "=", Escaped(AsText(range.values[i]))));
   }
   const std::string count = range.keys.size() == range.matching
                                 ? Plural(range.matching, "# key", "# keys")
                                 : fmt::format("the first {} of {}", range.keys.size(),
                                               Plural(range.matching, "# key", "# keys"));
-  lines.push_back(fmt::format("{} at revision {}; the history covers revisions {} to {}", count,
+  line(fmt::format("{} at revision {}; the history covers revisions {} to {}", count,
                               range.revision, std::max<std::uint64_t>(range.compact_revision, 1),
                               range.latest_revision));
-  return lines;
 }
 
 TextLines ToText(const etcd::Usage& usage) {

@@ -8,6 +8,7 @@
 #include "rescue/etcd/inspect/membership.h"
 #include "rescue/etcd/mvcc/keyspace.h"
 #include "rescue/etcd/mvcc/usage.h"
+#include "rescue/etcd/mvcc/key_listing.h"
 
 namespace rescue::report {
 
@@ -15,7 +16,8 @@ namespace rescue::report {
 std::vector<std::string> ToText(const etcd::LogTail& tail);
 std::vector<std::string> ToText(const etcd::KeySpaceHash& hash);
 std::vector<std::string> ToText(const etcd::SnapshotStatus& status);
-std::vector<std::string> ToText(const etcd::KeyListing& range);
+// A listing can have millions of lines, so they are passed on one by one.
+void ForEachLine(const etcd::KeyListing& range, const std::function<void(std::string_view)>& line);
 std::vector<std::string> ToText(const etcd::Usage& usage);
 std::vector<std::string> ToText(const etcd::MembershipAudit& audit);
 std::vector<std::string> ToText(const etcd::Comparison& comparison);

@@ -39,6 +39,12 @@ std::string NameOf(const RealFileSystem& volume, const FileView& linked,
   if (host && !host->empty()) return host->substr(0, host->find('\n'));
   const auto data = volume.OpenBelow(layout.data_directory);
   if (!data) return {};
+  // This usually answers without reading the whole WAL.
+  const auto ids = raftlog::ReadMetadata(**data, etcd::kLogDirectory);
+  if (const auto backend = etcd::ReadBackend(**data, etcd::kBackendPath); ids && backend) {
+    const auto own = std::ranges::find(backend->members, ids->node_id, &raftlog::Member::id);
+    if (own != backend->members.end() && !own->name.empty()) return own->name;
+  }
   const auto findings =
       etcd::Inspect(**data, {.check_backend = false, .progress = {}, .partial = true});
   const auto member = findings ? etcd::Identify(*findings, "") : Fail(findings.error());

@@ -2,6 +2,7 @@
 
 #include "rescue/common/base/signals_wait.h"
 #include "rescue/repair/datadir/node_etcd.h"
+#include "rescue/common/base/activity.h"
 
 namespace rescue::session {
 namespace {
@@ -35,11 +36,18 @@ class StageScope {
   StageTime time_;
 };
 
+std::string NameForFindings(const datadir::Target& target) {
+  return fmt::format("{}\n{}\n{}", target.name, target.attachment,
+                     target.node ? target.node->layout.data_directory : "");
+}
+
 }  // namespace
 
 Status Context::Do(Stage stage, const std::function<Result<std::string>()>& work) const {
   StageScope scope(stage, observer, outcome_.stages);
-  auto text = work();
+  auto text = [&] {
+ const Activity activity(report::Name(stage));
+ return work(); }();
   scope.End(text.has_value(), text ? *text : text.error().message);
   if (!text) return Fail(std::move(text).error());
   return {};
@@ -72,10 +80,22 @@ bool RestoresBackup(const Request& request) {
   return !request.change.backup.from.empty() && NeedsPlan(request.command);
 }
 
+const etcd::Findings* FindEarlierFindings(const Request& request, const datadir::Target& target) {
+  if (!request.kept_findings) return nullptr;
+  const auto found = request.kept_findings->find(NameForFindings(target));
+  return found == request.kept_findings->end() ? nullptr : found->second.get();
+}
+
+void KeepFindings(const Request& request, const datadir::Target& target,
+                  std::shared_ptr<const etcd::Findings> findings) {
+  if (request.kept_findings) (*request.kept_findings)[NameForFindings(target)] = std::move(findings);
+}
+
 Result<etcd::Findings> InspectData(const Context& context, const datadir::Target& target,
-                                   bool check_backend, Stage stage,
+                                   bool check_backend, Stage stage, const etcd::Findings* earlier,
                                    const bolt::CheckReport* checked) {
   etcd::InspectOptions options;
+  options.earlier = earlier;
   options.checked = checked;
   options.partial = context.request.command == Command::kInspect;
   options.check_backend = check_backend;

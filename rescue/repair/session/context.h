@@ -62,9 +62,14 @@ Status CheckNotCancelled(const Context& context);
 // The same check for the last time, because a write is never cancelled.
 Status BeginWriting(const Context& context);
 
-// `checked` saves a second check of the database's pages.
+// These use Request::kept_findings.
+const etcd::Findings* FindEarlierFindings(const Request& request, const datadir::Target& target);
+void KeepFindings(const Request& request, const datadir::Target& target,
+                  std::shared_ptr<const etcd::Findings> findings);
+
+// `earlier` and `checked` are those of etcd::InspectOptions.
 Result<etcd::Findings> InspectData(const Context& context, const datadir::Target& target,
-                                   bool check_backend, Stage stage,
+                                   bool check_backend, Stage stage, const etcd::Findings* earlier,
                                    const bolt::CheckReport* checked = nullptr);
 Result<std::vector<edit::JournalInfo>> ListJournals(const datadir::Target& target);
 

@@ -16,18 +16,21 @@ Result<disk::DirectFile> ReopenDirectly(const ReadableFile& file, const std::str
 
 }  // namespace
 
-class CorruptSectors::File final : public ReadableFile {
+class CorruptSectors::File final : public ForwardingFile {
  public:
   File(CorruptSectors& owner, std::unique_ptr<ReadableFile> base, std::uint64_t inode, Found place)
-      : owner_(owner), base_(std::move(base)), inode_(inode), place_(std::move(place)) {}
+      : ForwardingFile(std::move(base)), owner_(owner), inode_(inode), place_(std::move(place)) {}
 
-  std::uint64_t size() const override { return base_->size(); }
-  std::uint64_t allocated() const override { return base_->allocated(); }
-  std::uint64_t unallocated(std::uint64_t offset, std::uint64_t length) const override {
-    return base_->unallocated(offset, length);
-  }
-  int descriptor() const override { return base_->descriptor(); }
   unsigned CountReaders() const override { return base_->CountReaders(); }
+
+  // Corrupt sectors are found anew each time the disk is opened, so they have to be read again.
+  std::optional<FileVersion> version() const override {
+    auto version = base_->version();
+    const std::scoped_lock lock(owner_.mutex_);
+    const auto found = owner_.found_.find(inode_);
+    if (version && found != owner_.found_.end()) version->edited = found->second.sectors;
+    return version;
+  }
 
   std::vector<ByteRange> destroyed() const override {
     const std::scoped_lock lock(owner_.mutex_);
@@ -90,7 +93,6 @@ class CorruptSectors::File final : public ReadableFile {
   }
 
   CorruptSectors& owner_;
-  std::unique_ptr<ReadableFile> base_;
   std::uint64_t inode_;
   Found place_;
   mutable bool was_searched_ = false;  // under the owner's mutex

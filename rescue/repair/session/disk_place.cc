@@ -9,6 +9,8 @@
 #include "rescue/repair/session/place.h"
 #include "rescue/repair/session/unlock.h"
 #include "rescue/unlock/disk/tree.h"
+#include "rescue/common/base/activity.h"
+#include "rescue/unlock/disk/attachment.h"
 
 namespace rescue::session {
 namespace {
@@ -108,7 +110,7 @@ class Disk final : public Place {
   BootQuestion AskBoot(BootSafety::Basis basis) const;
   BootSafety JudgeOpenVolume() const;
   std::string Unfinished() const;
-  Result<disk::CloseReport> CloseVolume();
+  Result<disk::CloseReport> CloseVolume(bool will_reopen = false);
   Result<std::string> CloseAndJudge(report::Closed& result);
 
   const DiskRequest& asked() const { return attached_.unlocking(); }
@@ -142,9 +144,10 @@ Status Disk::OpenToRead() {
 // An overlay is never made writable: it is closed, and the disk itself is opened.
 Result<bool> Disk::OpenToWrite(const etcd::Plan* /*plan*/) {
   if (volume_) {
+    const Activity activity("opening the disk for writing");
     RETURN_IF_ERROR(preparer_.CheckConfirmed());
     RETURN_IF_ERROR(BeginWriting(context_));
-    RETURN_IF_ERROR(CloseVolume());
+    RETURN_IF_ERROR(CloseVolume(/*will_reopen=*/true));
     RETURN_IF_ERROR(Open(disk::Access::kReadWrite));
   } else {
     RETURN_IF_ERROR(
@@ -359,6 +362,7 @@ Status Disk::SwitchTo(const Request& request) {
   }
   ASSIGN_OR_RETURN(target_, std::move(opened));
   target_.name = found_.path;
+  target_.attachment = disk::IdentifyAttachment(found_);
   if (!request.disk_words.empty()) target_.argument = request.disk_words;
   if (access_ == disk::Access::kReadWrite) {
     ASSIGN_OR_RETURN(lock_,
@@ -373,7 +377,7 @@ Status Disk::AskItsNode() {
       alone.etcd || !alone.host.kind->signs.front().empty() || !alone.host.kind->places.empty();
   if (is_known) return {};
   // Both may lie on one disk, which is opened by one at a time.
-  RETURN_IF_ERROR(CloseVolume());
+  RETURN_IF_ERROR(CloseVolume(/*will_reopen=*/true));
   beside_ = LookBeside(found_, alone);
   return Open(access_);
 }
@@ -437,7 +441,7 @@ report::Opened Disk::facts() const {
   return opened;
 }
 
-Result<disk::CloseReport> Disk::CloseVolume() {
+Result<disk::CloseReport> Disk::CloseVolume(bool will_reopen) {
   // Files of the volume must not be open any more.
   lock_ = {};
   target_ = {};
@@ -445,10 +449,10 @@ Result<disk::CloseReport> Disk::CloseVolume() {
   if (const std::string created = std::exchange(created_, {}); !created.empty()) {
     (void)volume_->files().Remove(created);
   }
-  return std::move(*std::exchange(volume_, nullptr)).Close();
+  return std::move(*std::exchange(volume_, nullptr)).Close(will_reopen);
 }
 
-// The last word is from what is on the disk after it was closed: the header is read from it once
+// The last word is from what is on the disk after it was closed: the header was compared once
 // more, the file system was probed after the unmount, the node's file was read when all was
 // written. What cannot be read is not judged: the disk is closed, and what was changed stands.
 Result<std::string> Disk::CloseAndJudge(report::Closed& result) {
@@ -459,13 +463,8 @@ Result<std::string> Disk::CloseAndJudge(report::Closed& result) {
   ASSIGN_OR_RETURN(const disk::CloseReport report, CloseVolume());
   question.failed_probe = report.failed_probe;
   result.closed = report;
-  const bool encrypted = header() != nullptr;
-  const auto after = encrypted ? disk::ReadHeader(found_) : Result<disk::Header>();
-  const std::string unreadable = !node_state ? node_state.error().message
-                                 : !after    ? after.error().message
-                                             : report.unreadable;
+  const std::string unreadable = node_state ? report.unreadable : node_state.error().message;
   if (unreadable.empty()) {
-    question.header = encrypted ? &*after : nullptr;
     question.file_system = report.file_system;
     question.node_state = &*node_state;
     facts_->boot = JudgeBoot(question);

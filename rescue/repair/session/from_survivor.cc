@@ -239,7 +239,7 @@ Status FromItself::PlanAgain(const Context& context, Place& place, Rehearsed& re
   const bool is_known =
       check && check->clean() && check->unreadable_count == 0 && result.findings->amends.empty();
   ASSIGN_OR_RETURN(const auto findings, InspectData(context, target, !context.request.quick,
-                                                    Stage::kApply, is_known ? &*check : nullptr));
+                                                    Stage::kApply, result.findings.get(), is_known ? &*check : nullptr));
   std::optional<etcd::Plan> finish;
   RETURN_IF_ERROR(datadir::RefuseUnfinished(target, &finish));
   ASSIGN_OR_RETURN(auto plan, finish ? Result<etcd::Plan>(*std::move(finish))
@@ -278,8 +278,9 @@ Result<std::string> InspectMember(const Context& context, const datadir::Target&
                                   Inspected& result) {
   ASSIGN_OR_RETURN(result.journals, ListJournals(target));
   const bool all = !context.request.quick;
-  ASSIGN_OR_RETURN(etcd::Findings found, InspectData(context, target, all, Stage::kInspect));
+  ASSIGN_OR_RETURN(etcd::Findings found, InspectData(context, target, all, Stage::kInspect, FindEarlierFindings(context.request, target)));
   result.findings = std::make_shared<const etcd::Findings>(std::move(found));
+  KeepFindings(context.request, target, result.findings);
   const etcd::Findings& findings = *result.findings;
   if (context.request.command == Command::kInspect) {
     auto summary = SummaryOf(target, findings);

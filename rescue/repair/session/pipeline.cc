@@ -15,6 +15,7 @@ namespace {
 Status Rescue(Session& session) {
   ASSIGN_OR_RETURN(Place* const found, Find(session));
   ASSIGN_OR_RETURN(const Instances unlocked, Unlock(session, *found));
+  if (session.context.request.when_open) session.context.request.when_open(found->target());
 
   // These stages only read. They run for each etcd on the disk before any is changed.
   const auto prepare = [](const Instance& instance) -> Result<Rehearsed> {

@@ -11,8 +11,8 @@ namespace {
 
 // Returns 0 if the WAL cannot be read.
 std::uint64_t ReadClusterId(const FileView& files, const std::string& data_directory) {
-  const auto log = raftlog::ReadLog(files, JoinPath(data_directory, etcd::kLogDirectory));
-  return log ? log->metadata.cluster_id : 0;
+  const auto ids = raftlog::ReadMetadata(files, JoinPath(data_directory, etcd::kLogDirectory));
+  return ids ? ids->cluster_id : 0;
 }
 
 // Leaves only the data directories of other clusters in Site::other_directories.

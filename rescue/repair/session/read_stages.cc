@@ -19,7 +19,8 @@ Status RemoveRehearsal(FileSystem& files, const std::string& directory) {
 }
 
 // Applies, verifies and undoes the edits on the overlay, so that the disk only gets what has worked.
-Status TryOnOverlay(const Instance& instance, const edit::EditList& edits) {
+Status TryOnOverlay(const Instance& instance, const Planned& planned) {
+ const edit::EditList& edits = planned.plan->edits;
   const datadir::Target& target = instance.target();
   // A journal directory that the operator has named is not on the overlay, which may have no room
   // for a journal. The rehearsal then uses a directory beside the named one.
@@ -30,7 +31,7 @@ Status TryOnOverlay(const Instance& instance, const edit::EditList& edits) {
   RETURN_IF_ERROR(RemoveRehearsal(*real.files, scratch));
   const auto rehearse = [&]() -> Status {
     RETURN_IF_ERROR(edit::Apply(*target.data, *real.files, scratch, edits, "rehearsal"));
-    RETURN_IF_ERROR(SimulateStart(instance, /*check_backend=*/false));
+    RETURN_IF_ERROR(SimulateStart(instance, planned, /*check_backend=*/false));
     RETURN_IF_ERROR(edit::Undo(*target.data, *real.files, scratch));
     return {};
   };
@@ -49,7 +50,7 @@ Result<std::string> RehearseChange(const Instance& instance, Rehearsed& result) 
   });
   const bool only_plans = instance.request().command == Command::kPlan;
   if (only_plans || edits.empty() || builds || !instance.place.is_scratch()) return text;
-  RETURN_IF_ERROR(TryOnOverlay(instance, edits));
+  RETURN_IF_ERROR(TryOnOverlay(instance, result));
   return text + "; the plan was applied and rolled back on a copy-on-write overlay";
 }
 

@@ -97,6 +97,10 @@ struct DiskRequest {
   std::optional<bool> compares_attached;
 };
 
+// The newest findings for each data directory. Runs that share this read the data only once, as long
+// as it does not change. They must not overlap in time.
+using KeptFindings = std::map<std::string, std::shared_ptr<const etcd::Findings>>;
+
 struct Request {
   Command command = Command::kInspect;
   const LiveNode* live = nullptr;  // needed for a data directory of this machine (live_node.h)
@@ -110,6 +114,7 @@ struct Request {
   bool quick = false;      // do not look at every page of the backend
   // The result will be compared with other copies, so read the keys of the member or the backup.
   bool reads_keys = false;
+  std::shared_ptr<KeptFindings> kept_findings;  // may be null
 
   bool before_undo = false;  // of kInspect: somebody wants to know what kUndo would take back
   // Of kInspect, kPlan and a refused kApply: fill in Outcome::diagnosis.
@@ -122,6 +127,8 @@ struct Request {
   // Of kReadOnlyTask: what is to be done while the data directory is open, on the view of a disk;
   // it must not write. Gives one line for the stage.
   std::function<Result<std::string>(const datadir::Target&)> look;
+  // Of kPlan: also reads from the data directory or its volume, which saves opening it again.
+  std::function<void(const datadir::Target&)> when_open;
 
   // Of kApply and kUndo: shows somebody what would be done, and waits for their word; an error ends
   // the run. Meanwhile a disk stays open on its view, and a data directory is left to its etcd. Not

@@ -6,6 +6,8 @@
 #include "rescue/etcd/bolt/database.h"
 #include "rescue/etcd/inspect/read_keys.h"
 #include "rescue/repair/observe/repair.h"
+#include "rescue/repair/session/context.h"
+#include "rescue/repair/datadir/node_etcd.h"
 
 namespace rescue::session {
 namespace {
@@ -30,12 +32,26 @@ Status AddHashToCopy(const OpenSurvivor& open, const etcd::CommonRevision& commo
   return {};
 }
 
-Status AddKeysToCopy(const OpenSurvivor& open, etcd::Copy& copy) {
-  const auto read = [&](const FileView& data) -> Result<std::shared_ptr<const etcd::KeyIndex>> {
-    return etcd::ReadKeys(data, *open.findings);
+Status AddKeysToCopy(const OpenSurvivor& open, const std::optional<etcd::CommonRevision>& hash_at,
+                     etcd::Copy& copy) {
+  std::optional<etcd::HashOptions> options;
+  if (hash_at && copy.has_backend) options = {hash_at->revision, hash_at->compact_revision};
+  const auto read = [&](const FileView& data) -> Result<etcd::KeysAndHash> {
+    return etcd::ReadKeysAndHash(data, *open.findings, options);
   };
-  ASSIGN_OR_RETURN(copy.keys, ReadAll(*open.target->data, read));
+  ASSIGN_OR_RETURN(etcd::KeysAndHash both, ReadAll(*open.target->data, read));
+  copy.keys = std::move(both.keys);
+  if (!both.hash) return hash_at ? AddHashToCopy(open, *hash_at, copy) : Status();
+  copy.hash = both.hash;
   return {};
+}
+
+bool MayHaveManyKeys(const OpenSurvivor& open) {
+  constexpr std::uint64_t kManyRecords = 1'000'000;
+  const auto& check = open.findings->check;
+  return !check || std::ranges::any_of(check->buckets, [](const bolt::BucketStatistics& bucket) {
+    return bucket.keys > kManyRecords;
+  });
 }
 
 // All are open at this moment.
@@ -44,15 +60,15 @@ Result<etcd::Comparison> CompareOpen(std::vector<OpenSurvivor>& open) {
   summaries.reserve(open.size());
   for (auto& survivor : open) summaries.push_back(std::move(survivor.summary));
   const auto common = etcd::FindCommonRevision(summaries);
-  // The hash of a compacted database needs a table of its keys, so these are made one at a time.
-  const bool hashes_first = common && common->compact_revision != 0;
+  // The hash of a compacted database needs a table of its keys, and large tables are made one at
+  // a time. That takes a pass of its own.
+  const bool hashes_first = common && common->compact_revision != 0 && std::ranges::any_of(open, MayHaveManyKeys);
   for (std::size_t i = 0; hashes_first && i < open.size(); ++i) {
     RETURN_IF_ERROR(AddHashToCopy(open[i], *common, summaries[i]));
   }
   std::vector<Status> read(open.size());
   SideBySide(open.size(), [&](std::size_t i) {
-    if (common && !hashes_first) read[i] = AddHashToCopy(open[i], *common, summaries[i]);
-    if (read[i]) read[i] = AddKeysToCopy(open[i], summaries[i]);
+    read[i] = AddKeysToCopy(open[i], hashes_first ? std::nullopt : common, summaries[i]);
   });
   for (Status& status : read) RETURN_IF_ERROR(std::move(status));
   return etcd::Compare(std::move(summaries));
@@ -94,6 +110,8 @@ Result<std::string> Opener::Look(std::size_t number, const datadir::Target& targ
   survivor.target = &target;
   etcd::InspectOptions options;
   options.check_backend = !requests_[number].quick;
+  options.node = datadir::EtcdOfNode(target);
+  options.earlier = FindEarlierFindings(requests_[number], target);
   options.progress = [&](std::uint64_t done, std::uint64_t total) {
     observer_.Progress(Stage::kLook, done, total);
   };

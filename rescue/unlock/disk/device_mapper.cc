@@ -15,7 +15,8 @@
 namespace rescue::disk {
 namespace {
 
-constexpr unsigned kChunkSectors = 8;  // 4 KiB, the size of ext4's and dm-integrity's writes
+constexpr std::uint64_t kSmallChunk = 4 * kKiB;  // the size of ext4's and dm-integrity's writes
+constexpr std::uint64_t kLargeChunk = 2 * kMiB;
 
 // What libdevmapper complained about last; it would print to standard error otherwise.
 thread_local std::string device_mapper_complaint;
@@ -118,6 +119,15 @@ Result<Mapping> Read(int type, const std::string& name) {
 constexpr std::uint64_t kMaxStore = 2 * kGiB;
 constexpr std::uint64_t kMinStore = 16 * kMiB;
 
+Result<LoopDevice> MakeStore(std::uint64_t size) {
+  const UniqueFd file(::memfd_create("view-store", MFD_CLOEXEC));
+  if (!file || ::ftruncate(file.get(), static_cast<off_t>(size)) != 0) {
+    return FailErrno("create", "the in-memory store of the copy-on-write overlay", errno);
+  }
+  return LoopDevice::Attach(file.get(), /*read_only=*/false,
+                            "the store of the copy-on-write overlay");
+}
+
 }  // namespace
 
 Status CheckDeviceMapper() {
@@ -175,43 +185,58 @@ Result<std::vector<std::string>> ListMappings() {
 
 std::string MappingPath(const std::string& name) { return fmt::format("{}/{}", dm_dir(), name); }
 
-Result<LoopDevice> MakeStore(std::uint64_t origin_size) {
+Result<std::vector<ViewPart>> MakeViewParts(std::uint64_t size, std::uint64_t sequential_bytes) {
   ASSIGN_OR_RETURN(const std::uint64_t available, AvailableMemory());
   // All chunks of the origin fit in its size and a little bookkeeping.
-  const std::uint64_t wanted = std::min(kMaxStore, origin_size + origin_size / 64 + kMinStore);
-  const std::uint64_t size = std::min(wanted, available / 2) / kMiB * kMiB;
-  if (size < kMinStore) {
+  const std::uint64_t wanted = std::min(kMaxStore, size + size / 64 + kMinStore);
+  const std::uint64_t room = std::min(wanted, available / 2) / kMiB * kMiB;
+  if (room < kMinStore) {
     return Fail(ErrorKind::kRefused, "not-enough-memory",
                 fmt::format("cannot create a copy-on-write overlay of the disk: {} of memory is "
                             "available, but at least {} is needed",
                             FormatSize(available), FormatSize(2 * kMinStore)),
                 "restart this machine with more memory");
   }
-  const UniqueFd file(::memfd_create("view-store", MFD_CLOEXEC));
-  if (!file || ::ftruncate(file.get(), static_cast<off_t>(size)) != 0) {
-    return FailErrno("create", "the in-memory store of the copy-on-write overlay", errno);
+  const std::uint64_t head = (sequential_bytes + kLargeChunk - 1) / kLargeChunk * kLargeChunk;
+  std::vector<ViewPart> parts;
+  if (head > 0 && head < size && head + kMinStore <= room) {
+    ASSIGN_OR_RETURN(LoopDevice store, MakeStore(head));
+    parts.push_back({head, kLargeChunk, std::move(store)});
+    size -= head;
   }
-  return LoopDevice::Attach(file.get(), /*read_only=*/false,
-                            "the store of the copy-on-write overlay");
+  ASSIGN_OR_RETURN(LoopDevice store, MakeStore(room));
+  parts.push_back({size, kSmallChunk, std::move(store)});
+  return parts;
 }
 
-Result<std::string> CreateView(const std::string& name, dev_t origin, std::uint64_t size,
-                               dev_t store) {
-  // The kernel opens the origin read-only; N: the store is not kept over a removal.
-  return CreateMapping(name, {{0, size / kSector, "snapshot",
-                               fmt::format("{} {} N {}", host::DeviceWord(origin),
-                                           host::DeviceWord(store), kChunkSectors)}});
+Result<std::string> CreateView(const std::string& name, dev_t origin, std::span<const ViewPart> parts) {
+  // The kernel opens the origin read-only; N: the store is not kept over a removal. A snapshot target
+  // passes on the sector numbers of the whole mapping, so each line shows its own part of the origin.
+  std::vector<MappingLine> table;
+  std::uint64_t start = 0;
+  for (const ViewPart& part : parts) {
+    table.push_back({start / kSector, part.size / kSector, "snapshot",
+                     fmt::format("{} {} N {}", host::DeviceWord(origin),
+                                 host::DeviceWord(part.store.device()), part.chunk_size / kSector)});
+    start += part.size;
+  }
+  return CreateMapping(name, table);
 }
 
 Result<std::uint64_t> UsageOf(const std::string& view) {
   ASSIGN_OR_RETURN(const Mapping status, ReadStatus(view));
   // "used/total metadata" in sectors, or a word like "Invalid" (Linux, drivers/md/dm-snap.c,
   // snapshot_status).
-  std::uint64_t used = 0;
-  std::uint64_t total = 0;
-  char slash = 0;
-  if (status.lines.size() == 1) std::istringstream(status.lines[0].words) >> used >> slash >> total;
-  if (slash == '/' && used <= total) return used * kSector;
+  std::uint64_t sum = 0;
+  const bool is_valid = std::ranges::all_of(status.lines, [&](const MappingLine& line) {
+    std::uint64_t used = 0;
+    std::uint64_t total = 0;
+    char slash = 0;
+    std::istringstream(line.words) >> used >> slash >> total;
+    sum += used;
+    return slash == '/' && used <= total;
+  });
+  if (is_valid && !status.lines.empty()) return sum * kSector;
   return Fail(ErrorKind::kRefused, "view-full",
               "cannot read the disk: its in-memory copy-on-write overlay is full",
               "restart this machine with more memory; the disk itself is unchanged");

@@ -44,13 +44,19 @@ std::string MappingPath(const std::string& name);
 // ext4) may replay its journals without a byte of the disk changing; a plain read-only mapping
 // cannot show a crashed disk at all.
 
-// The store of its changes, for a disk of so many bytes. Errors: kRefused "not-enough-memory",
-// "no-loop-device".
-Result<LoopDevice> MakeStore(std::uint64_t origin_size);
+// A part of a view, with the store of its changes. The kernel splits reads at the size of a chunk,
+// and stores a whole chunk for each write.
+struct ViewPart {
+  std::uint64_t size = 0;        // bytes
+  std::uint64_t chunk_size = 0;  // bytes
+  LoopDevice store;
+};
+// Divides a disk of `size` bytes. Its first `sequential_bytes` are always read and written in large
+// pieces, and get large chunks. Errors: kRefused "not-enough-memory", "no-loop-device".
+Result<std::vector<ViewPart>> MakeViewParts(std::uint64_t size, std::uint64_t sequential_bytes);
 // Maps the view of `origin`; gives its path. Errors: kOther "device-mapper".
-Result<std::string> CreateView(const std::string& name, dev_t origin, std::uint64_t size,
-                               dev_t store);
-// Bytes of its store that are in use. Errors: kRefused "view-full".
+Result<std::string> CreateView(const std::string& name, dev_t origin, std::span<const ViewPart> parts);
+// Bytes of its stores that are in use. Errors: kRefused "view-full".
 Result<std::uint64_t> UsageOf(const std::string& view);
 
 }  // namespace rescue::disk

@@ -4,6 +4,7 @@
 
 #include "rescue/common/base/unique_fd.h"
 #include "rescue/unlock/disk/luks2.h"
+#include "rescue/common/base/real_file.h"
 
 namespace rescue::disk {
 namespace {
@@ -262,6 +263,7 @@ Result<Header> ReadMetadata(int fd, const std::string& device, Bytes& area) {
 
 Result<std::uint64_t> HashUpTo(int fd, const std::string& device, std::uint64_t from,
                                std::uint64_t end, Sha256Hasher& hasher) {
+  if (from < end) Prefetch(fd, {from, end - from});
   Bytes piece(64 * kKiB);
   while (from < end) {
     const auto want = static_cast<std::size_t>(std::min<std::uint64_t>(piece.size(), end - from));

@@ -55,10 +55,18 @@ Result<bool> HasIntegrityGrown(const Header& header, const std::string& name) {
          std::strtoull(words[1].c_str(), nullptr, 10) > status.lines.front().length;
 }
 
-}  // namespace
+// dm-integrity reads its whole journal whenever it is opened: 16,384 requests with chunks of 4 KiB.
+// Returns where a journal of the kernel's default size ends, or 0 for a disk without one.
+std::uint64_t EndOfIntegrityJournal(const FoundDisk& disk, const LuksKeys& keys) {
+  for (const LuksKey& key : keys) {
+    const Segment& segment = key.header->segments.front();
+    if (key.header->uuid != disk.inside.uuid || segment.integrity.empty()) continue;
+    return segment.offset + 4 * kKiB + std::min(64 * kMiB, disk.size / 128);
+  }
+  return 0;
+}
 
-Result<Sha256Digest> DigestOfHeader(const FoundDisk& disk, const Header& header) {
-  const std::uint64_t size = HeaderAreaSize(header);
+Result<Sha256Digest> DigestOfStart(const FoundDisk& disk, std::uint64_t size) {
   ForgetCache(disk);
   ASSIGN_OR_RETURN(const UniqueFd fd, OpenStart(disk, size));
   Sha256Hasher hasher;
@@ -66,8 +74,21 @@ Result<Sha256Digest> DigestOfHeader(const FoundDisk& disk, const Header& header)
   return hasher.Finish();
 }
 
+}  // namespace
+
+Result<Sha256Digest> DigestOfHeader(const FoundDisk& disk, const Header& header) {
+  return DigestOfStart(disk, HeaderAreaSize(header));
+}
+
+// Most of the header's 16 MiB is unused. That part is compared only before a write, and at the end.
+Result<bool> Layers::IsHeaderUnchanged(const FoundDisk& disk, const Header& header) const {
+  ASSIGN_OR_RETURN(const Sha256Digest digest,
+                   DigestOfStart(disk, writable_ ? HeaderAreaSize(header) : header.area.size()));
+  return digest == (writable_ ? header.area_digest : Sha256(header.area));
+}
+
 Result<std::string> Layers::Open(const FoundDisk& disk, const LuksKeys& keys) {
-  if (disk.below.empty()) return OpenDisk(disk);
+  if (disk.below.empty()) return OpenDisk(disk, keys);
   std::vector<std::string> devices;
   for (const FoundDisk& below : disk.below) {
     ASSIGN_OR_RETURN(devices.emplace_back(), Open(below, keys));
@@ -76,7 +97,7 @@ Result<std::string> Layers::Open(const FoundDisk& disk, const LuksKeys& keys) {
   return Map(disk, devices);
 }
 
-Result<std::string> Layers::OpenDisk(const FoundDisk& disk) {
+Result<std::string> Layers::OpenDisk(const FoundDisk& disk, const LuksKeys& keys) {
   // Two parts of a volume may lie on one disk.
   const auto known = std::ranges::find(disks_, disk.path, &Disk::path);
   if (known != disks_.end()) return known->device;
@@ -92,9 +113,10 @@ Result<std::string> Layers::OpenDisk(const FoundDisk& disk) {
     const std::string name =
         name_ + "-view" + (disks_.empty() ? "" : std::to_string(disks_.size() + 1));
     ASSIGN_OR_RETURN(const dev_t origin, DeviceNumber(device));
-    ASSIGN_OR_RETURN(LoopDevice store, MakeStore(disk.size));
-    stores_.push_back(std::move(store));
-    ASSIGN_OR_RETURN(device, CreateView(name, origin, disk.size, stores_.back().device()));
+    ASSIGN_OR_RETURN(auto parts, MakeViewParts(disk.size, EndOfIntegrityJournal(disk, keys)));
+    auto view = CreateView(name, origin, parts);
+    for (ViewPart& part : parts) stores_.push_back(std::move(part.store));
+    ASSIGN_OR_RETURN(device, std::move(view));
     opened_.push_back({name, {}});
     views_.push_back(name);
   }
@@ -113,8 +135,8 @@ Result<std::string> Layers::OpenLuks(const FoundDisk& disk, const std::string& d
                 fmt::format("cannot open {}: no key is available for it", disk.path));
   }
   const Header& header = *key->header;
-  ASSIGN_OR_RETURN(const Sha256Digest digest, DigestOfHeader(disk, header));
-  if (digest != header.area_digest) {
+  ASSIGN_OR_RETURN(const bool is_unchanged, IsHeaderUnchanged(disk, header));
+  if (!is_unchanged) {
     return RefuseDisk(
         "header-changed",
         fmt::format("the LUKS2 header of {} changed after it was checked", disk.path));

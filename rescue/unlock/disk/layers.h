@@ -46,9 +46,10 @@ class Layers {
     bool is_image_file = false;
   };
 
-  Result<std::string> OpenDisk(const FoundDisk& disk);
+  Result<std::string> OpenDisk(const FoundDisk& disk, const LuksKeys& keys);
   Result<std::string> OpenLuks(const FoundDisk& disk, const std::string& device,
                                const LuksKeys& keys);
+  Result<bool> IsHeaderUnchanged(const FoundDisk& disk, const Header& header) const;
   Result<std::string> Map(const FoundDisk& disk, const std::vector<std::string>& devices);
 
   std::string name_;

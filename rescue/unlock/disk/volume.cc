@@ -201,7 +201,7 @@ Status Volume::CheckView() const {
   return {};
 }
 
-Result<CloseReport> Volume::Close() && {
+Result<CloseReport> Volume::Close(bool will_reopen) && {
   const std::unique_ptr<Parts> parts = std::move(parts_);
   CloseReport report;
   // A full view must be heard of, but it is no reason to leave the disk open.
@@ -216,6 +216,7 @@ Result<CloseReport> Volume::Close() && {
   } else if (seen.error().code != "no-file-system") {
     report.unreadable = seen.error().message;
   }
+  if (will_reopen) parts->headers.clear();
   for (const Header& header : parts->headers) {
     const FoundDisk& disk = *LuksDiskOf(parts->disk, header.uuid);
     ASSIGN_OR_RETURN(const Sha256Digest digest, DigestOfHeader(disk, header));

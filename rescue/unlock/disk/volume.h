@@ -96,7 +96,8 @@ class Volume {
   // key in the kernel's keyring, the header area has the same SHA-256 as before. Errors (kOther):
   // "not-sealed" (names what is left, and who holds it), "header-changed", "flush-failed"; kRefused
   // "view-full" (everything is closed, but what was read is not to be trusted).
-  Result<CloseReport> Close() &&;
+  // If it `will_reopen`, the comparison of the header is left to that.
+  Result<CloseReport> Close(bool will_reopen = false) &&;
 
  private:
   friend Result<std::unique_ptr<Volume>> OpenVolume(const FoundDisk&, const LuksKeys&, Access,
