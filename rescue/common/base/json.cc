@@ -1,7 +1,6 @@
 #include "rescue/common/base/json.h"
 
 #include <spanstream>
-#include <sstream>
 
 #include "rescue/common/base/text_encoding.h"
 
@@ -16,45 +15,101 @@ struct Refusal {
   std::size_t position = 0;  // 1 is the first byte; 0: not known
 };
 
-// The parser keeps its own stack, so that depth costs nothing before it is refused here. The field
-// `wanted` is refused, too.
-json Read(std::string_view text, std::size_t max_depth, std::string_view wanted = {}) {
-  struct Object {  // or a list, without fields
-    std::set<std::string> fields;
-    std::string last;
-  };
-  std::ispanstream stream(text);
-  std::vector<Object> objects;
-  // The parser reads no further than what it tells of.
-  const auto refuse = [&](std::string reason) {
-    throw Refusal{std::move(reason), static_cast<std::size_t>(stream.tellg())};
-  };
-  const auto listen = [&](int, json::parse_event_t event, json& value) {
-    using Event = json::parse_event_t;
-    if (event == Event::object_start || event == Event::array_start) {
-      objects.emplace_back();
-      if (objects.size() > max_depth) {
-        refuse(fmt::format("the JSON is nested more than {} levels deep", max_depth));
-      }
-    } else if (event == Event::object_end || event == Event::array_end) {
-      objects.pop_back();
-    } else if (event == Event::key) {
-      objects.back().last = value.get<std::string>();
-      if (!objects.back().fields.insert(objects.back().last).second) {
-        refuse(fmt::format("duplicate field {}", Printable(objects.back().last, 60)));
-      }
-      const auto names = std::views::transform(objects, &Object::last);
-      if (!wanted.empty() && fmt::format("{}", fmt::join(names, ".")) == wanted) refuse("found");
-    }
+// Builds the document, and refuses what exceeds the limits. The library's own parser with a callback
+// searches a whole list after each of its objects, which takes quadratic time.
+class CheckedBuilder final : public json::json_sax_t {
+ public:
+  // The field `wanted` is refused too, which shows where it is.
+  CheckedBuilder(std::istream& stream, std::size_t max_depth, std::size_t max_values,
+                 std::string_view wanted)
+      : stream_(stream), max_depth_(max_depth), max_values_(max_values), wanted_(wanted) {}
+
+  json Take() { return std::move(root_); }
+
+  bool null() override { return Add(nullptr); }
+  bool boolean(bool value) override { return Add(value); }
+  bool number_integer(number_integer_t value) override { return Add(value); }
+  bool number_unsigned(number_unsigned_t value) override { return Add(value); }
+  bool number_float(number_float_t value, const string_t& /*text*/) override { return Add(value); }
+  bool string(string_t& value) override { return Add(value); }
+  bool binary(binary_t& value) override { return Add(value); }
+  bool start_object(std::size_t /*size*/) override { return Open(json::object()); }
+  bool start_array(std::size_t /*size*/) override { return Open(json::array()); }
+  bool end_object() override { return Close(); }
+  bool end_array() override { return Close(); }
+
+  bool key(string_t& name) override {
+    open_.back().field = name;
+    if (open_.back().value->contains(name)) Refuse("duplicate field " + Printable(name, 60));
+    if (!wanted_.empty() && IsAtWanted()) Refuse("found");
     return true;
-  };
-  try {
-    return json::parse(stream, listen);
-  } catch (const json::parse_error& error) {  // its text would quote the input
-    throw Refusal{"", error.byte};
-  } catch (const json::exception&) {
-    throw Refusal{"", static_cast<std::size_t>(stream.tellg())};
   }
+
+  // The library's message would quote the input.
+  bool parse_error(std::size_t position, const std::string& /*token*/,
+                   const json::exception& /*error*/) override {
+    throw Refusal{"", position};
+  }
+
+ private:
+  struct Container {
+    json* value;
+    std::string field;  // the last one of an object
+  };
+
+  [[noreturn]] void Refuse(std::string reason) {
+    stream_.clear();
+    throw Refusal{std::move(reason), static_cast<std::size_t>(stream_.tellg())};
+  }
+
+  bool IsAtWanted() const {
+    std::string path;
+    for (const Container& it : open_) path += "." + it.field.substr(0, wanted_.size() + 1);
+    return path.substr(1) == wanted_;
+  }
+
+  json& NextSlot() {
+    if (++values_ > max_values_)
+      Refuse(fmt::format("the JSON has more than {} values", max_values_));
+    if (open_.empty()) return root_;
+    json& parent = *open_.back().value;
+    return parent.is_array() ? parent.emplace_back() : parent[open_.back().field];
+  }
+
+  bool Add(json value) {
+    NextSlot() = std::move(value);
+    return true;
+  }
+
+  bool Open(json empty) {
+    if (open_.size() == max_depth_) {
+      Refuse(fmt::format("the JSON is nested more than {} levels deep", max_depth_));
+    }
+    json& slot = NextSlot() = std::move(empty);
+    open_.push_back({&slot, {}});
+    return true;
+  }
+
+  bool Close() {
+    open_.pop_back();
+    return true;
+  }
+
+  std::istream& stream_;
+  const std::size_t max_depth_;
+  const std::size_t max_values_;
+  const std::string_view wanted_;
+  json root_;
+  std::vector<Container> open_;
+  std::size_t values_ = 0;
+};
+
+json Read(std::string_view text, std::size_t max_depth, std::size_t max_values,
+          std::string_view wanted = {}) {
+  std::ispanstream stream(text);
+  CheckedBuilder builder(stream, max_depth, max_values, wanted);
+  json::sax_parse(stream, &builder);
+  return builder.Take();
 }
 
 std::string Place(std::string_view text, std::size_t position) {
@@ -92,11 +147,11 @@ std::string WhyNot(std::string_view text, std::size_t position) {
 
 }  // namespace
 
-Result<json> ParseJson(std::string_view text, std::size_t max_depth) {
+Result<json> ParseJson(std::string_view text, std::size_t max_depth, std::size_t max_values) {
   // The parser takes a byte-order mark of UTF-8 by itself.
-  if (IsUtf16(AsBytes(text))) return ParseJson(PlainText(text), max_depth);
+  if (IsUtf16(AsBytes(text))) return ParseJson(PlainText(text), max_depth, max_values);
   try {
-    return Read(text, max_depth);
+    return Read(text, max_depth, max_values);
   } catch (const Refusal& refusal) {
     return Fail(ErrorKind::kUsage, "bad-json",
                 refusal.reason.empty() ? WhyNot(text, refusal.position)
@@ -107,7 +162,7 @@ Result<json> ParseJson(std::string_view text, std::size_t max_depth) {
 std::size_t LineOfField(std::string_view text, std::string_view field) {
   if (IsUtf16(AsBytes(text))) return LineOfField(PlainText(text), field);
   try {
-    (void)Read(text, kDeepestJson, field);
+    (void)Read(text, kDeepestJson, text.size(), field);
     return 0;
   } catch (const Refusal& refusal) {
     return LineAt(text, refusal.position - 1);
@@ -115,14 +170,10 @@ std::size_t LineOfField(std::string_view text, std::string_view field) {
 }
 
 std::size_t LineNotInUtf8(std::string_view text) {
-  std::istringstream lines{std::string(text)};
-  std::size_t number = 1;
-  for (std::string line; std::getline(lines, line); ++number) {
-    try {
-      (void)json(line).dump();
-    } catch (const json::exception&) {
-      return number;
-    }
+  for (std::size_t line = 1; !text.empty();) {
+    const auto character = TakeCharacter(text);
+    if (!character) return line;
+    if (*character == '\n') ++line;
   }
   return 0;
 }

@@ -12,7 +12,8 @@ namespace rescue {
 // recursive programs fall. Errors: kUsage "bad-json"; the message starts with the place ("line 3,
 // column 7: ..."), and quotes nothing but a field's name.
 inline constexpr std::size_t kDeepestJson = 32;
-Result<nlohmann::json> ParseJson(std::string_view text, std::size_t max_depth = kDeepestJson);
+Result<nlohmann::json> ParseJson(std::string_view text, std::size_t max_depth = kDeepestJson,
+                                 std::size_t max_values = std::numeric_limits<std::size_t>::max());
 
 // The same for YAML, too: what begins with a brace is JSON. In YAML, a text without quotes that is a
 // whole number, true or false is that; everything else is a text. Errors: also kUsage "bad-yaml".
