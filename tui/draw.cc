@@ -42,7 +42,7 @@ void AddLine(const Line& line, int width, int indent, std::vector<Row>& rows) {
 // gets whole rows of the screen, which has `copy_width` columns.
 void AddCommand(const Line& line, int width, std::optional<int> copy_width,
                 std::vector<Row>& rows) {
-  const std::u32string text = ToCells(line.text);
+  const std::u32string text = CommandToCells(line.text);
   if (WidthOf(text) <= width - line.column) {
     rows.push_back({ToCells(line.label), Style::kLabel, text, line.style, line.column});
     return;

@@ -42,8 +42,8 @@ void ExamineEmptiedDisk(Examined& examined, session::Request request) {
   request.look = [&](const datadir::Target& target) -> Result<std::string> {
     FindOwnBackups(examined, target);
     // An interrupted restore may have left no member/.
-    ASSIGN_OR_RETURN(examined.look.journals,
-          edit::ListJournals(*target.data, *target.journal.files, target.journal.directory));
+    ASSIGN_OR_RETURN(examined.look.journals, edit::ListJournals(*target.data, *target.journal.files,
+                                                                target.journal.directory));
     return std::string();
   };
   (void)session::Run(request, silent, outcome);

@@ -17,7 +17,7 @@ void Print(const Line& line, std::size_t indent, std::size_t width, std::string&
   std::string_view label = line.label;
   // A terminal folds what is too long, and gives it back as one line.
   for (const auto& text : line.style == Style::kCommand
-                              ? std::vector{ToCells(line.text)}
+                              ? std::vector{CommandToCells(line.text)}
                               : Wrap(ToCells(line.text), width - column)) {
     std::string row(indent, ' ');
     if (line.column > 0) row += fmt::format("{:<{}}", std::exchange(label, ""), line.column);
@@ -199,6 +199,11 @@ std::string LineMode::PrintWork(const Model& model) {
     }
     progress_ = 0;
     progress_at_ = model.now;
+  }
+  if (work.running && work.shows_activity() && model.now - progress_at_ >= kProgressMilliseconds) {
+    progress_at_ = model.now;
+    return out + fmt::format("  {}: {} %\n", work.activity->name,
+                             work.activity->done * 100 / work.activity->total);
   }
   if (!work.running || !work.stage || work.total == 0) return out;
   const std::uint64_t parts = work.done * kProgressParts / work.total;

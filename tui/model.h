@@ -8,6 +8,7 @@
 
 #include <deque>
 
+#include "rescue/common/base/activity.h"
 #include "rescue/common/base/base.h"
 #include "rescue/common/base/rescue_image.h"
 #include "rescue/unlock/secret/age.h"
@@ -79,6 +80,10 @@ struct Work {
   // The rate is measured from the first progress of a pass over the data.
   std::int64_t measured_since = 0;
   std::uint64_t done_before = 0;
+  std::optional<ActivityState> activity;
+
+  // The stage reports no progress for this part of its work, such as a reconstruction.
+  bool shows_activity() const { return activity && activity->total > 0 && done >= total; }
 
   // It changes the disk: no way back until it has ended.
   bool writes() const {

@@ -144,7 +144,13 @@ Page WorkPage(const Model& model) {
   page.Say(work.what, Style::kStrong);
   Gauge gauge;
   gauge.text = "Working";
-  if (work.stage) {
+  if (work.shows_activity()) {
+    gauge.done = work.activity->done;
+    gauge.total = work.activity->total;
+    gauge.text = Capitalized(std::string(work.activity->name));
+    if (const auto left = work.activity->SecondsLeft())
+      gauge.text += fmt::format(", {} s left", *left);
+  } else if (work.stage) {
     gauge.done = work.done;
     gauge.total = work.total;
     gauge.text = Capitalized(std::string(StageWord(*work.stage)));

@@ -36,6 +36,18 @@ std::u32string ToCells(std::string_view utf8) {
   return cells;
 }
 
+std::u32string CommandToCells(std::string_view command) {
+  const auto is_ascii = [](char c) { return static_cast<unsigned char>(c) < 0x80; };
+  std::string text;
+  for (const auto* at = command.begin(); at != command.end();) {
+    const auto* const first = std::find_if_not(at, command.end(), is_ascii);
+    text.append(at, first);
+    at = std::find_if(first, command.end(), is_ascii);
+    if (at != first) text += "'" + EscapedShellWord({first, at}) + "'";
+  }
+  return ToCells(text);
+}
+
 std::string ToUtf8(std::u32string_view cells) {
   std::string text;
   std::array<std::byte, kLongestCharacter> bytes{};

@@ -50,6 +50,9 @@ std::u32string ToCells(std::string_view utf8);
 std::string ToUtf8(std::u32string_view cells);
 // With every character that is not ASCII replaced by a similar one.
 std::u32string ToAscii(std::u32string_view cells);
+// A console may show only ASCII, and a command must survive that. So the other characters, which
+// ShellWord has put in single quotes, become escapes.
+std::u32string CommandToCells(std::string_view command);
 
 // Lines of at most `width` cells; breaks at blanks, and inside a word only when it has no room.
 // Leading blanks are kept and repeated for the lines that follow. An empty text is one empty line.

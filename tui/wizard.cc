@@ -218,6 +218,7 @@ class Wizard {
       Handle(Tick(model_));
     }
     if (waited && NextTick(model_) == 0) Changed(true);
+    model_.work.activity = Activity::Current();
     // The end of the boot has a lower priority than we have, and a scan waits for it. On a slow
     // machine, drawing a clock would keep it from ever finishing.
     const bool is_scanning = model_.work.running && model_.work.kind == TaskKind::kFind;

@@ -1,7 +1,8 @@
 """Checks that no code decides by searching the program's own sentences or a distribution's commands.
 
 Text for people may be reworded at any time. Decisions use values instead: Error::code, Error::retry, Step::action, and
-the other columns of NodeKind. Prints one line for each fault; exits with 0 if there is none.
+the other columns of NodeKind. Nor may a command be made from text that was escaped or shortened for a sentence.
+Prints one line for each fault; exits with 0 if there is none.
 """
 
 import pathlib
@@ -18,6 +19,7 @@ TEXT = (rf"(?:(?:\.|->)(?:{TEXT_FIELDS}|{KIND_COLUMNS})"
 SEARCH = r"\s*\.(?:contains|starts_with|ends_with|r?find|find_(?:first|last)_(?:not_)?of)\("
 COMPARISON = r'\s*[!=]=\s*(?:"[^"]|fmt::format)'
 FAULT = re.compile(rf"{TEXT}(?:\.text\(\))?(?:{SEARCH}|{COMPARISON})")
+ESCAPED_ARGUMENT = re.compile(r"\bShellWord\([^;)]*\b(?:Printable|Escaped)\(")
 
 EXEMPT = {
     # etcd distinguishes its errors only by their text.
@@ -39,6 +41,9 @@ def faults_in(path):
         if (name, search) not in EXEMPT:
             line = source.count("\n", 0, found.start()) + 1
             yield f"{name}:{line}: decide by a value, not by text: {search}"
+    for found in ESCAPED_ARGUMENT.finditer(source):
+        line = source.count("\n", 0, found.start()) + 1
+        yield f"{name}:{line}: quote the raw value, not the escaped one"
 
 
 def main():

@@ -113,6 +113,27 @@ Unpacked::Unpacked(const std::string& name) {
   RunShell("cp -a '" + from.string() + "/.' '" + directory.path().string() + "'");
 }
 
+std::uint64_t BytesReadBy(const std::function<void()>& work) {
+  const auto total = [] {
+    std::string name;
+    std::uint64_t bytes = 0;
+    if (!(std::ifstream("/proc/self/io") >> name >> bytes))
+      throw std::runtime_error("no I/O counters");
+    return bytes;
+  };
+  const std::uint64_t before = total();
+  work();
+  return total() - before;
+}
+
+std::string OutputOfBash(const std::string& script) {
+  const TemporaryDirectory directory;
+  WriteFileBytes(directory.path() / "script", AsBytes(script));
+  RunShell(fmt::format("cd '{}' && {{ bash script > output 2> errors || true; }}",
+                       directory.path().string()));
+  return std::string(AsText(ReadFileBytes(directory.path() / "output")));
+}
+
 Bytes ReadFileBytes(const fs::path& path) {
   std::ifstream file(path, std::ios::binary);
   if (!file) throw std::runtime_error("cannot read " + path.string());

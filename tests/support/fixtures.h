@@ -53,6 +53,12 @@ void WriteFileBytes(const std::filesystem::path& path, ByteView bytes);
 std::unique_ptr<ReadableFile> MemoryFile(Bytes content);
 std::unique_ptr<ReadableFile> MemoryFile(std::shared_ptr<const Bytes> content);
 
+// Returns how many bytes this process reads during `work`.
+std::uint64_t BytesReadBy(const std::function<void()>& work);
+
+// Runs a script, and returns its standard output.
+std::string OutputOfBash(const std::string& script);
+
 // Counts what is read.
 class CountedFile final : public ReadableFile {
  public:

@@ -128,7 +128,7 @@ void AddOwnIdentity(const Situation& s, Cause& cause) {
   } else if (!s.has_data() && s.configuration.name.empty() && s.site.advertised_peer_urls.empty() &&
              !s.IsListedBy(*s.home)) {
     for (const std::string& url : self.peer_urls) {
-      options.push_back({"--peer-url=", Printable(url, 300)});
+      options.push_back({"--peer-url=", url});
     }
   }
 }

@@ -9,8 +9,6 @@ namespace {
 
 using nlohmann::json;
 
-constexpr std::size_t kMaxReportText = 2000;
-
 template <MaybeConst<MemberReport> Report>
 void ForEachReportField(Report& report, const auto& act) {
   act("member", report.member);
@@ -59,12 +57,10 @@ json Encode(const std::vector<raftlog::Member>& members) {
 // These throw json::exception.
 void Decode(const json& value, bool& flag) { value.get_to(flag); }
 void Decode(const json& value, std::uint64_t& number) { value.get_to(number); }
-void Decode(const json& value, std::string& text) {
-  text = Printable(value.get<std::string>(), kMaxReportText);
-}
+void Decode(const json& value, std::string& text) { text = value.get<std::string>(); }
 // The report has them as one text, in which no value needs quotes.
 void Decode(const json& value, std::vector<CommandOption>& options) {
-  for (std::string& word : WordsOf(Printable(value.get<std::string>(), kMaxReportText))) {
+  for (std::string& word : WordsOf(value.get<std::string>())) {
     if (word.starts_with("--") || options.empty()) {
       options.push_back({std::move(word)});
     } else {
@@ -91,7 +87,8 @@ void Decode(const json& value, Step& step) {
   std::string sentence;
   Decode(value.at("sentence"), sentence);
   step.sentence = std::move(sentence);
-  Decode(value.at("command"), step.command.shell);
+  // A command that we printed has no control characters, so this changes only a forged one.
+  step.command.shell = Escaped(value.at("command").get<std::string>());
   std::string place;
   Decode(value.at("place"), place);
   if (place != "here") step.place = StepPlace::Other(std::move(place));

@@ -5,7 +5,8 @@
 namespace rescue::causes {
 
 std::string NameOf(const raftlog::Member& member) {
-  if (!member.name.empty()) return Printable(member.name, 40);
+  // The names of one cluster often differ only at the end, and may be as long as a host name.
+  if (!member.name.empty()) return Printable(member.name, 253);
   if (!member.peer_urls.empty()) return Printable(member.peer_urls.front(), 100);
   return member.id == 0 ? "another member" : Hex16(member.id);
 }
@@ -21,7 +22,7 @@ std::string ClientUrlOf(const raftlog::Member& member) {
   for (const std::string& url : member.client_urls) {
     const bool is_unspecified = url.contains("//0.0.0.0:") || url.contains("//[::]:");
     if (url.starts_with("http") && !is_unspecified && (is_one_machine || !etcd::IsLoopback(url))) {
-      return Printable(url, 200);
+      return url;
     }
   }
   return {};

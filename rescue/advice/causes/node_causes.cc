@@ -247,8 +247,7 @@ Detected AddressChanged(const Situation& s) {
         .steps = CorrectAddress(s)};
   }
   if (configuration.new_peer_urls.empty() || !s.has_data() || ClonedMember(s)) return {};
-  const std::string now =
-      Printable(fmt::format("{}", fmt::join(configuration.new_peer_urls, ",")), 400);
+  const std::string now = fmt::format("{}", fmt::join(configuration.new_peer_urls, ","));
   // A member connects to the others by itself, so it may serve although they cannot reach it.
   const bool has_leader = s.serves || !s.leading.empty();
   const bool is_up = s.serves && !configuration.checks_own_address;

@@ -82,15 +82,16 @@ CertificateFaults CheckCertificates(const FileView& view, const Layout& layout, 
     // "": on another volume.
     if (file == layout.tls.end() || file->second.empty()) continue;
     if (!seen.insert(file->second).second) continue;
-    const std::string shown =
-        Printable(layout.etcd ? layout.etcd->tls.at(flag) : "/" + file->second, 200);
+    const std::string shown = layout.etcd ? layout.etcd->tls.at(flag) : "/" + file->second;
     const bool is_ca = std::string_view(flag).ends_with("ca-file");
     const auto pem = ReadWhole(view, file->second, kMostBytes);
     auto periods = pem ? PeriodsOf(*pem) : std::vector<Period>();
     if (periods.empty()) {
       const std::string why = pem                       ? "contains no certificate"
                               : IsNotFound(pem.error()) ? "does not exist"
-                                                        : "cannot be read";
+                              : pem.error().code == "too-large"
+                                  ? "is larger than the limit of " + FormatSize(kMostBytes)
+                                  : "cannot be read";
       faults.warnings.push_back(fmt::format("the {} {} {}", what, shown, why));
       continue;
     }
@@ -141,7 +142,7 @@ std::vector<AddressFault> CheckCertificateAddresses(const FileView& view, const 
       if (!host.empty() && !IsValidFor(chain.front().get(), host)) missing.insert(Printable(host));
     }
     if (missing.empty()) continue;
-    const std::string path = Printable(layout.etcd->tls.at(use.flag), 200);
+    const std::string path = layout.etcd->tls.at(use.flag);
     Step cure = {.sentence = fmt::format("issue {} again from the cluster's CA, and include {}",
                                          path, fmt::join(missing, ", "))};
     // `kubeadm certs renew` would copy the old addresses, and `init phase certs` keeps files that exist.

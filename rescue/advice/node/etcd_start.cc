@@ -135,8 +135,9 @@ void ReadService(const NodeFiles& files, std::string_view service, Said& said) {
   if (!unit) return;
   AddFaults(unit->faults, said);
   // It may start a script, perhaps one that is called etcd.
-  const std::string script =
-      unit->command.empty() ? "" : files.Text(unit->command.front()).value_or("");
+  const std::string script = unit->command.empty() || files.IsTooLarge(unit->command.front())
+                                 ? ""
+                                 : files.Text(unit->command.front()).value_or("");
   if (script.starts_with("#!")) {
     unit->environment["@"] =
         fmt::format("{}", fmt::join(unit->command.begin() + 1, unit->command.end(), " "));

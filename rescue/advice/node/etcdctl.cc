@@ -116,7 +116,7 @@ Etcdctl EtcdctlOf(const Node& node, std::string_view address) {
 }
 
 Etcdctl ResolveEtcdctl(const Node& node, std::string_view client_url) {
-  Etcdctl etcdctl = EtcdctlOf(node, Printable(HostOfUrl(client_url), 100));
+  Etcdctl etcdctl = EtcdctlOf(node, HostOfUrl(client_url));
   const bool is_unknown = etcdctl.program.empty();
   if (!is_unknown && !etcdctl.uses_member_url) return etcdctl;
   if (is_unknown) {

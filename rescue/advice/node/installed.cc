@@ -48,7 +48,7 @@ class ProgramSearch {
   std::string Find(std::string_view program, std::string_view also_in = {}) const {
     if (IsInPath(program)) return std::string(program);
     const std::string path = FindIn(fmt::format("{}:{}", also_in, kOtherProgramPlaces), program);
-    return path.empty() ? path : ShellWord(Printable(path, 400));
+    return path.empty() ? path : ShellWord(path);
   }
 
  private:

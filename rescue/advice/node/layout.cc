@@ -84,6 +84,7 @@ Layout MakeLayout(std::string path, const NodeFiles& files, const Said& found) {
   layout.manifest = found.path;
   layout.etcd = found.manifest;
   layout.unread = found.warnings;
+  std::ranges::copy(files.skipped(), std::back_inserter(layout.unread));
   layout.faults = found.faults;
   layout.covered_by = found.covered_by;
   layout.supervision = found.supervision;

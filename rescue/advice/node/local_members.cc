@@ -75,7 +75,7 @@ struct ContainerFacts {
 std::string ComposeUp(const Variables& labels) {
   const auto label = [&](std::string_view name) {
     const auto found = labels.find(fmt::format("com.docker.compose.{}", name));
-    return found == labels.end() ? std::string() : Printable(found->second, 1000);
+    return found == labels.end() ? std::string() : found->second;
   };
   const std::string files = label("project.config_files");
   if (label("project").empty() || !files.starts_with('/')) return {};

@@ -6,8 +6,6 @@
 namespace rescue::node {
 namespace {
 
-constexpr std::size_t kLongestField = 400;
-
 // The commands that show a word's value, unless the kind has its own (KindProcedures::lookups).
 constexpr Lookup kCommonLookups[] = {
     {"unit", "systemctl list-unit-files '*{usual_unit}*'"},
@@ -28,7 +26,7 @@ constexpr Lookup kCommonLookups[] = {
     {"name", "kubectl get nodes -o wide"},
     {"node", "kubectl get nodes -o wide"}};
 
-Word ValueWord(std::string_view value) { return {Printable(value, kLongestField)}; }
+Word ValueWord(std::string_view value) { return {std::string(value)}; }
 
 Word KnownWord(const NodeField& field) {
   return field.is_known() ? ValueWord(field.value) : Word();
@@ -63,7 +61,7 @@ void AddManifestWords(const Node& node, Words& words) {
 void AddHomeWords(const Node& node, Words& words) {
   const NodeKind& kind = *node.kind;
   const bool is_moved = node.home.value != kind.home.usual;
-  const std::string home = ShellWord(Printable(node.home.value, kLongestField));
+  const std::string home = ShellWord(node.home.value);
   const bool has_script = node.installed && !node.installed->stop_script.empty();
   words["home"] = KnownWord(node.home);
   words["home_option"] = {is_moved ? fmt::format(" {}={}", kind.home.flag, home) : "", true};
@@ -248,7 +246,7 @@ StartAdvice HowToStart(const Node& node, std::string_view member_name) {
   if (IsStaticPod(*node.kind) && !node.manifest.is_known()) {
     if (!node.lacks_manifest()) return {"if its manifest was moved away, move it back"};
     return {fmt::format("its manifest was not found, so put it back into {}",
-                        ShellWord(Printable(node.manifest_directory.value + "/", kLongestField)))};
+                        ShellWord(node.manifest_directory.value + "/"))};
   }
   NodeRenderer renderer(node, {{"n", {OrdinalOf(node, member_name)}}});
   const KindProcedures& procedures = node.kind->procedures;

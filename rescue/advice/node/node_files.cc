@@ -188,8 +188,19 @@ std::optional<std::string> NodeFiles::Find(std::string_view node_path) const {
 std::optional<std::string> NodeFiles::Text(std::string_view node_path) const {
   const auto path = PathOf(node_path);
   const auto bytes = path ? ReadWhole(*view_, *path, kMaxText) : Result<Bytes>(Bytes());
+  if (!bytes && bytes.error().code == "too-large") {
+    skipped_.insert(fmt::format("ignored {}: it is larger than the limit of {}",
+                                Printable(Shown(*path)), FormatSize(kMaxText)));
+  }
   if (!path || !bytes) return std::nullopt;
   return PlainText(AsText(*bytes));
+}
+
+bool NodeFiles::IsTooLarge(std::string_view node_path) const {
+  const auto path = PathOf(node_path);
+  if (!path) return false;
+  const auto file = view_->Open(*path);
+  return file && (*file)->size() > kMaxText;
 }
 
 std::vector<std::string> NodeFiles::Names(std::string_view node_path) const {

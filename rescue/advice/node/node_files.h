@@ -45,6 +45,9 @@ class NodeFiles {
   std::optional<std::string> Find(std::string_view node_path) const;
   // A small text file; nothing when there is none.
   std::optional<std::string> Text(std::string_view node_path) const;
+  bool IsTooLarge(std::string_view node_path) const;  // for Text
+  // A warning for each file that Text has skipped because of its size.
+  const std::set<std::string>& skipped() const { return skipped_; }
   // Names in a directory, sorted.
   std::vector<std::string> Names(std::string_view node_path) const;
   // For people, a path in the view: of a machine it is a whole one.
@@ -64,6 +67,7 @@ class NodeFiles {
   const NodeKind* kind_;
   std::optional<std::string> above_;
   std::span<const NodeMount> mounted_;
+  mutable std::set<std::string> skipped_;
 };
 
 // "/var//lib/./etcd/" -> "/var/lib/etcd"

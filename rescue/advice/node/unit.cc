@@ -126,9 +126,11 @@ class Reader {
     for (const std::string& name : files_.Names(folder)) {
       const std::string file = fmt::format("{}/{}", folder, name);
       if (::fnmatch(std::string(pattern).c_str(), file.c_str(), FNM_PATHNAME) != 0) continue;
+      // systemd skips an optional file that it cannot read, but it does read a large one.
+      const bool is_skipped = is_optional && !files_.IsTooLarge(file);
       std::vector<ConfigurationFault> ignored;
       const std::string text =
-          ReadSettingsText(files_, file, is_optional ? ignored : unit_.faults).value_or("");
+          ReadSettingsText(files_, file, is_skipped ? ignored : unit_.faults).value_or("");
       if (const auto fault = FindFaultInVariables(text)) {
         unit_.faults.push_back({ShownPath(files_, file), fault->line, fault->reason});
       }

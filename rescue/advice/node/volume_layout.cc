@@ -21,7 +21,7 @@ std::unexpected<Error> NothingInUse(const Inventory& inventory) {
   }
   std::vector<std::string> paths = inventory.UnusedData();
   if (paths.empty()) return Fail(std::move(error));
-  for (std::string& path : paths) path = ShellWord(Printable(path.substr(1)));
+  for (std::string& path : paths) path = ShellWord(path.substr(1));
   const Prose other =
       Offer("other etcd data was found, which may be older[; to use it, add <--data-dir> {}]",
             fmt::to_string(fmt::join(paths, ", or ")));

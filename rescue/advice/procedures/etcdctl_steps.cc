@@ -84,7 +84,7 @@ Steps DefragSteps(const node::Node& host, const raftlog::Member& self,
 node::Node WithUser(node::Node host, const etcd::Users& users) {
   if (!users.are_in_force || !host.kind->procedures.compacts || !host.login.empty()) return host;
   const bool is_root = users.administrators.empty() || users.administrators.contains("root");
-  host.login = is_root ? "root" : Printable(*users.administrators.begin());
+  host.login = is_root ? "root" : *users.administrators.begin();
   return host;
 }
 

@@ -77,7 +77,7 @@ std::string NodeOf(const std::string& member) {
 
 std::string NewNameOf(const Member& member) {
   if (member.name.empty()) return {};
-  std::string name = Printable(member.name, 100);
+  std::string name = member.name;
   name.erase(0, name.find_first_not_of('-'));
   return name.empty() ? Hex16(member.id) : name;
 }
@@ -88,11 +88,11 @@ std::string HostOf(const Member& member) {
   if (const std::size_t scheme = host.find("://"); scheme != std::string::npos) {
     host.erase(0, scheme + 3);
   }
-  return Printable(host.substr(0, host.rfind(':')), 100);
+  return std::string(host.substr(0, host.rfind(':')));
 }
 
 std::string UrlsOf(const Member& member) {
-  return Printable(fmt::format("{}", fmt::join(member.peer_urls, ",")), 400);
+  return fmt::format("{}", fmt::join(member.peer_urls, ","));
 }
 
 std::string PodOf(const Member& member) {

@@ -1,5 +1,6 @@
 #include "rescue/common/base/activity.h"
 
+#include <cmath>
 #include <mutex>
 
 namespace rescue {
@@ -15,6 +16,14 @@ void ReportIfIdle() {
 }
 
 }  // namespace
+
+std::optional<std::uint64_t> ActivityState::SecondsLeft() const {
+  if (elapsed < std::chrono::milliseconds(500) || done == 0 || done < total / 1000)
+    return std::nullopt;
+  const double ratio = static_cast<double>(total - done) / static_cast<double>(done);
+  return static_cast<std::uint64_t>(
+      std::ceil(std::chrono::duration<double>(elapsed).count() * ratio));
+}
 
 Activity::Activity(std::string_view name, std::uint64_t total) : name_(name), total_(total) {
   {

@@ -13,6 +13,9 @@ struct ActivityState {
   std::chrono::milliseconds elapsed{};
   std::uint64_t done = 0;
   std::uint64_t total = 0;  // 0 if the amount of work is not known
+
+  // At the rate so far; nullopt while it is too early to tell.
+  std::optional<std::uint64_t> SecondsLeft() const;
 };
 
 class Activity {

@@ -259,12 +259,20 @@ ssize_t ReadFromAt(int fd, std::span<std::byte> into, std::uint64_t offset) {
 Result<std::optional<Bytes>> ReadSmallFile(const std::string& path, std::size_t limit) {
   const UniqueFd fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOCTTY));
   if (!fd && errno == ENOENT) return std::nullopt;
-  Bytes content(limit + 1);
-  const ssize_t size = fd ? ReadFrom(fd.get(), content) : -1;
-  if (size < 0) return FailErrno("read", Printable(path), errno);
-  if (static_cast<std::size_t>(size) > limit) return FailErrno("read", Printable(path), EFBIG);
-  content.resize(static_cast<std::size_t>(size));
-  return std::optional(std::move(content));
+  Bytes content;
+  for (std::size_t size = 0; size <= limit;) {
+    content.resize(std::min<std::size_t>(limit + 1, 2 * size + 64 * kKiB));
+    const ssize_t got = fd ? ReadFrom(fd.get(), std::span(content).subspan(size)) : -1;
+    if (got < 0) return FailErrno("read", Printable(path), errno);
+    size += static_cast<std::size_t>(got);
+    if (size == content.size()) continue;
+    content.resize(size);
+    return std::optional(std::move(content));
+  }
+  return Fail(ErrorKind::kOther, "io",
+              fmt::format("read {}: the file is larger than the limit of {}", Printable(path),
+                          FormatSize(limit)),
+              "check that this is the right file");
 }
 
 }  // namespace rescue

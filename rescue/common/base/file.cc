@@ -51,8 +51,8 @@ Result<Bytes> ReadWhole(const FileView& view, std::string_view path, std::uint64
   ASSIGN_OR_RETURN(const auto file, view.Open(path));
   if (file->size() > limit) {
     return Fail(ErrorKind::kDataDamaged, "too-large",
-                fmt::format("read {}: the file is too large ({} bytes; the limit is {})",
-                            Printable(path), file->size(), limit));
+                fmt::format("read {}: the file is larger than the limit of {}", Printable(path),
+                            FormatSize(limit)));
   }
   auto bytes = ReadExactly(*file, 0, file->size());
   if (!bytes) return Fail(std::move(bytes.error().Within(Printable(path))));

@@ -23,7 +23,7 @@ class RealFile final : public ReadableFile {
         size_(static_cast<std::uint64_t>(status.st_size)),
         allocated_(static_cast<std::uint64_t>(status.st_blocks) * kStatBlock),
         stamp_{status.st_ino, size_, ToNanoseconds(status.st_ctim)},
- name_(std::move(name)) {}
+        name_(std::move(name)) {}
 
   int descriptor() const override { return fd_.get(); }
   std::uint64_t size() const override { return size_; }
@@ -146,7 +146,8 @@ void RealFile::FollowReader(const ByteRange& read) const {
 
 }  // namespace
 
-std::unique_ptr<ReadableFile> MakeRealFile(UniqueFd fd, const struct stat& status, std::string name) {
+std::unique_ptr<ReadableFile> MakeRealFile(UniqueFd fd, const struct stat& status,
+                                           std::string name) {
   return std::make_unique<RealFile>(std::move(fd), status, std::move(name));
 }
 

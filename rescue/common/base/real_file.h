@@ -9,7 +9,8 @@
 namespace rescue {
 
 // `status` is that of `fd`, and `name` is for messages.
-std::unique_ptr<ReadableFile> MakeRealFile(UniqueFd fd, const struct stat& status, std::string name);
+std::unique_ptr<ReadableFile> MakeRealFile(UniqueFd fd, const struct stat& status,
+                                           std::string name);
 
 // Asks the kernel to fetch a range of a file or device in large requests, without waiting for them.
 // Its own read-ahead uses 128 KiB, and a cloud disk limits the number of requests.

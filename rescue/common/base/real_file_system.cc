@@ -14,6 +14,7 @@
 
 #include <climits>
 #include <cstdio>
+
 #include "rescue/common/base/real_file.h"
 
 namespace rescue {

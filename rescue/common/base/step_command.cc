@@ -6,9 +6,7 @@ namespace rescue {
 namespace {
 
 std::string QuotedValue(const CommandOption& option) {
-  if (option.value.empty()) return {};
-  return ShellWord(option.is_typed ? option.value
-                                   : Printable(option.value, 4 * option.value.size()));
+  return option.value.empty() ? "" : ShellWord(option.value);
 }
 
 }  // namespace

@@ -18,8 +18,6 @@ namespace rescue {
 struct CommandOption {
   std::string name;
   std::string value = {};
-  // The operator has typed the value. Any other may come from a disk, and is made printable.
-  bool is_typed = false;
 
   bool operator==(const CommandOption&) const = default;
 };

@@ -103,6 +103,7 @@ std::string_view YamlFault(std::string_view message) {
   constexpr std::string_view kNoField =
       "expected NAME: VALUE, indented with spaces (not tabs) like the lines around it";
   constexpr std::pair<std::string_view, std::string_view> kFaults[] = {
+      {"bad file", kYamlIsTooDeep},
       {"illegal map value", kNoField},
       {"illegal tab when looking for indentation", kNoField},
       {"end of map not found", kNoField},

@@ -21,6 +21,7 @@ std::string_view Trimmed(std::string_view text);
 std::size_t LineAt(std::string_view text, std::size_t position);
 // The name that was probably meant, with up to two letters wrong; else "".
 std::string Closest(std::string_view word, const std::vector<std::string>& names);
+inline constexpr std::string_view kYamlIsTooDeep = "the YAML is nested more than 32 levels deep";
 // What the parser of YAML says of a line, as what to look for there.
 std::string_view YamlFault(std::string_view message);
 // What stands between blanks.

@@ -27,19 +27,23 @@ json ScalarOf(const YAML::Node& node) {
   return text;
 }
 
-json Converted(const YAML::Node& node, int& left) {
-  if (--left < 0)
-    throw YAML::RepresentationException(node.Mark(), "the YAML document has too many values");
+json Converted(const YAML::Node& node, int& left, std::size_t depth = 0) {
+  if (--left < 0) {
+    throw YAML::RepresentationException(
+        node.Mark(), fmt::format("the YAML has more than {} values", kMostNodes));
+  }
+  if (depth > kDeepestJson)
+    throw YAML::RepresentationException(node.Mark(), std::string(kYamlIsTooDeep));
   if (node.IsScalar()) return ScalarOf(node);
   if (node.IsSequence()) {
     json list = json::array();
-    for (const auto& item : node) list.push_back(Converted(item, left));
+    for (const auto& item : node) list.push_back(Converted(item, left, depth + 1));
     return list;
   }
   if (!node.IsMap()) return nullptr;
   json object = json::object();
   for (const auto& item : node) {
-    if (!object.emplace(item.first.Scalar(), Converted(item.second, left)).second) {
+    if (!object.emplace(item.first.Scalar(), Converted(item.second, left, depth + 1)).second) {
       throw YAML::RepresentationException(item.first.Mark(), "duplicate field");
     }
   }

@@ -3,8 +3,8 @@
 #include "rescue/etcd/backup/keyspace_writer.h"
 #include "rescue/etcd/backup/past.h"
 #include "rescue/etcd/bolt/database.h"
-#include "rescue/etcd/mvcc/key_record.h"
 #include "rescue/etcd/mvcc/key_outline.h"
+#include "rescue/etcd/mvcc/key_record.h"
 
 namespace rescue::backup {
 namespace {

@@ -7,6 +7,7 @@
 
 #include <filesystem>
 
+#include "rescue/common/base/activity.h"
 #include "rescue/common/base/signals_wait.h"
 #include "rescue/common/base/unique_fd.h"
 #include "rescue/etcd/inspect/diagnosis.h"
@@ -146,7 +147,9 @@ class PartFile {
 
 Status Copy(const ReadableFile& backend, std::uint64_t size, PartFile& part, Sha256Hasher& hasher,
             const std::function<void(std::uint64_t, std::uint64_t)>& progress) {
+  Activity activity("saving the snapshot", size);
   for (std::uint64_t at = 0; at < size; at += kSavedAtOnce) {
+    activity.Reach(at);
     ASSIGN_OR_RETURN(const Bytes piece,
                      ReadExactly(backend, at, std::min(kSavedAtOnce, size - at)));
     hasher.Update(piece);

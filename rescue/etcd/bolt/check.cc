@@ -79,7 +79,9 @@ Result<CheckReport> Check(const ReadableFile& file, const CheckOptions& options)
   const auto edits = is_alike ? FindDifferences(earlier->version, version) : std::nullopt;
   PageTable table = edits ? PageTable(earlier->table, report.pages) : PageTable(report.pages);
   const ReadableFile* const surveyed = options.first_pass != nullptr ? options.first_pass : &file;
-  RETURN_IF_ERROR(edits ? SurveyEdits(*surveyed, meta, options, *edits, earlier->table.pages(), table) : Survey(*surveyed, meta, options, table));
+  RETURN_IF_ERROR(edits
+                      ? SurveyEdits(*surveyed, meta, options, *edits, earlier->table.pages(), table)
+                      : Survey(*surveyed, meta, options, table));
   VerifyTree(file, options, table, report);
   RETURN_IF_ERROR(VerifyFreelist(file, options, table, report));
   CountPages(table, options, report);

@@ -102,7 +102,7 @@ struct CheckOptions {
   const RecordRules* records = nullptr;
   // A report on another version of the same file.
   const CheckReport* earlier = nullptr;
-  bool keeps_survey = false;  // in the report, at up to 64 bytes for each page
+  bool keeps_survey = false;       // in the report, at up to 64 bytes for each page
   std::optional<int> slot{};       // check what this meta page shows instead of the newest
   std::size_t max_problems = 100;  // described; all are counted
   std::size_t max_buckets = 1000;  // with statistics of their own; all are checked

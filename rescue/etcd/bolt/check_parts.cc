@@ -2,8 +2,8 @@
 
 #include <future>
 
-#include "rescue/etcd/bolt/page.h"
 #include "rescue/common/base/activity.h"
+#include "rescue/etcd/bolt/page.h"
 
 namespace rescue::bolt {
 
@@ -31,7 +31,8 @@ std::uint64_t HashKey(ByteView key) {
 
 PageTable::PageTable(const PageTable& other, std::uint64_t pages)
     : summaries_(pages), children_(other.children_) {
-  constexpr auto kKept = static_cast<std::uint8_t>(~(PageSummary::kUsed | PageSummary::kListedFree));
+  constexpr auto kKept =
+      static_cast<std::uint8_t>(~(PageSummary::kUsed | PageSummary::kListedFree));
   for (std::uint64_t page = 0; page < std::min(pages, other.pages()); ++page) {
     summaries_[page] = other[page];
     summaries_[page].flags &= kKept;
@@ -287,7 +288,8 @@ Status Survey(const ReadableFile& file, const Meta& meta, const CheckOptions& op
 }
 
 Status SurveyEdits(const ReadableFile& file, const Meta& meta, const CheckOptions& options,
-                   std::span<const ByteRange> edits, std::uint64_t earlier_pages, PageTable& table) {
+                   std::span<const ByteRange> edits, std::uint64_t earlier_pages,
+                   PageTable& table) {
   const std::uint64_t pages = table.pages();
   std::vector<bool> is_stale(pages);
   const auto mark = [&](std::uint64_t first, std::uint64_t end) {

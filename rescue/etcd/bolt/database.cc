@@ -1,9 +1,9 @@
 #include "rescue/etcd/bolt/database.h"
 
+#include "rescue/common/base/activity.h"
 #include "rescue/etcd/bolt/meta.h"
 #include "rescue/etcd/bolt/page.h"
 #include "rescue/etcd/bolt/read_ahead.h"
-#include "rescue/common/base/activity.h"
 
 namespace rescue::bolt {
 namespace {
@@ -20,7 +20,8 @@ std::unexpected<Error> InBucket(Error error, const std::string& path) {
 // Walks one bucket's tree in key order, one page a level in memory.
 class Bucket::Cursor {
  public:
-  explicit Cursor(const Bucket& bucket, bool shows_progress = false) : bucket_(bucket), shows_progress_(shows_progress) {}
+  explicit Cursor(const Bucket& bucket, bool shows_progress = false)
+      : bucket_(bucket), shows_progress_(shows_progress) {}
 
   // To the first element whose key is not below `key`.
   Status Seek(ByteView key) {
@@ -118,8 +119,10 @@ class Bucket::Cursor {
     constexpr std::uint64_t kLeavesOfShortWalk = 4;
     constexpr std::uint64_t kLeavesOfLongWalk = 256;
     constexpr std::uint64_t kWholeBucket = 1'000'000'000;
-    if (++leaves_ <= kLeavesOfShortWalk || std::exchange(levels_.back().has_announced, true)) return;
-    ReadAhead(*bucket_.file_, bucket_.meta_.page_size, levels_.back().page.Children()).AnnounceAll();
+    if (++leaves_ <= kLeavesOfShortWalk || std::exchange(levels_.back().has_announced, true))
+      return;
+    ReadAhead(*bucket_.file_, bucket_.meta_.page_size, levels_.back().page.Children())
+        .AnnounceAll();
     if (leaves_ < kLeavesOfLongWalk || !shows_progress_) return;
     if (!activity_) activity_.emplace("reading the keys", kWholeBucket);
     std::uint64_t share = kWholeBucket;

@@ -1,6 +1,7 @@
 #include "rescue/etcd/bolt/leaves.h"
-#include "rescue/etcd/bolt/read_ahead.h"
+
 #include "rescue/common/base/activity.h"
+#include "rescue/etcd/bolt/read_ahead.h"
 
 namespace rescue::bolt {
 namespace {

@@ -183,7 +183,7 @@ class LoadedPage {
   bool has_buckets() const { return has_buckets_; }
   ByteView held() const { return *bytes_; }  // of the page, from its start on
 
-  Element At(std::uint32_t index) const;  // index < count()
+  Element At(std::uint32_t index) const;        // index < count()
   std::vector<std::uint64_t> Children() const;  // of a branch
   // The views are good as long as this page and `scratch` are.
   Result<ByteView> Key(std::uint32_t index, Bytes& scratch) const;

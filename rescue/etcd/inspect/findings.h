@@ -6,13 +6,13 @@
 #include "rescue/etcd/bolt/check.h"
 #include "rescue/etcd/inspect/affected_keys.h"
 #include "rescue/etcd/inspect/conf_change.h"
+#include "rescue/etcd/inspect/data_version.h"
 #include "rescue/etcd/inspect/full_replay.h"
 #include "rescue/etcd/inspect/wal_check.h"
 #include "rescue/etcd/inspect/wal_continuity.h"
 #include "rescue/etcd/mvcc/backend.h"
 #include "rescue/etcd/raftlog/log.h"
 #include "rescue/etcd/raftlog/snap.h"
-#include "rescue/etcd/inspect/data_version.h"
 
 namespace rescue::etcd {
 
@@ -85,7 +85,7 @@ struct NodeEtcd {
     std::uint32_t uid = 0;
     std::uint32_t gid = 0;
 
- bool operator==(const Owner&) const = default;
+    bool operator==(const Owner&) const = default;
   };
   std::optional<Owner> owner = {};  // gets the files that would otherwise be root's
   // What etcd calls itself if no option and no old data say so.
@@ -95,10 +95,13 @@ struct NodeEtcd {
   bool operator==(const NodeEtcd&) const = default;
 };
 
+struct KeptPages;
+
 struct Findings {
   NodeEtcd node;
   // Of the files, if these findings may be used again as long as that stays the same.
   std::optional<DataVersion> version;
+  std::shared_ptr<const KeptPages> kept_pages;
 
   // What could not be read: everything below may be wrong. Only where that was asked for
   // (InspectOptions::partial).
@@ -235,6 +238,7 @@ struct InspectOptions {
   // Findings of the same directory on the same disk, with or without edits. Whatever has not changed
   // since then is not read again.
   const Findings* earlier = nullptr;
+  bool keeps_pages = false;  // see kept_pages.h
 };
 
 // `data` is rooted at the data directory. Missing or damaged parts are findings, not errors; fails

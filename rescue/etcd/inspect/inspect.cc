@@ -1,5 +1,6 @@
 #include <charconv>
 
+#include "rescue/common/base/activity.h"
 #include "rescue/common/base/watched_view.h"
 #include "rescue/common/edit/overlay.h"
 #include "rescue/etcd/bolt/meta.h"
@@ -7,12 +8,12 @@
 #include "rescue/etcd/inspect/destroyed_values.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/inspect/identity.h"
+#include "rescue/etcd/inspect/inspect_entries.h"
+#include "rescue/etcd/inspect/kept_pages.h"
 #include "rescue/etcd/inspect/lease_renewal.h"
 #include "rescue/etcd/inspect/read_progress.h"
 #include "rescue/etcd/inspect/recovery.h"
 #include "rescue/etcd/mvcc/record_check.h"
-#include "rescue/common/base/activity.h"
-#include "rescue/etcd/inspect/inspect_entries.h"
 
 namespace rescue::etcd {
 namespace {
@@ -179,10 +180,10 @@ void CheckNewestSnapshot(Findings& findings) {
 }
 
 // One alignment serves both comparisons.
-Status CompareWithWal(const FileView& data, bool is_thorough, Findings& findings) {
+Status CompareWithWal(const FileView& data, const ReadableFile& file, bool is_thorough,
+                      Findings& findings) {
   const raftlog::Log& log = *findings.log;
-  ASSIGN_OR_RETURN(const auto file, data.Open(findings.backend_path));
-  ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(*file));
+  ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(file));
   ASSIGN_OR_RETURN(const Alignment alignment,
                    Align(data, log, database, findings.ConsistentIndex(),
                          is_thorough ? kFullComparison : kQuickComparison));
@@ -195,8 +196,13 @@ Status CompareWithWal(const FileView& data, bool is_thorough, Findings& findings
 
 Status CompareWithBackend(const FileView& data, const InspectOptions& options, Findings& findings) {
   if (!findings.log || !findings.backend) return {};
+  ASSIGN_OR_RETURN(auto file, data.Open(findings.backend_path));
+  PageKeeper keeper(std::move(file),
+                    options.earlier != nullptr ? options.earlier->kept_pages : nullptr,
+                    options.keeps_pages);
   const Status compared =
-      CompareWithWal(data, options.recover.value_or(options.check_backend), findings);
+      CompareWithWal(data, keeper, options.recover.value_or(options.check_backend), findings);
+  findings.kept_pages = keeper.TakePages();
   // Corrupt pages are reported elsewhere.
   if (!compared && compared.error().kind != ErrorKind::kDataDamaged) return compared;
   if (findings.check && FindCorruptStructure(findings).empty() && !LogIsForeign(findings)) {
@@ -347,11 +353,12 @@ Result<Findings> InspectAndRecover(const FileView& data, const FileView& unwatch
   InspectOptions thorough = options;
   thorough.check_backend = true;
   thorough.checked = nullptr;
-  return RecoverDatabase(
-      data, unwatched, std::move(found), [&](const Findings& earlier, edit::EditList edits, Recovery recovery) {
-thorough.earlier = &earlier;
-        return InspectAmended(data, unwatched, thorough, std::move(edits), std::move(recovery));
-      });
+  return RecoverDatabase(data, unwatched, std::move(found),
+                         [&](const Findings& earlier, edit::EditList edits, Recovery recovery) {
+                           thorough.earlier = &earlier;
+                           return InspectAmended(data, unwatched, thorough, std::move(edits),
+                                                 std::move(recovery));
+                         });
 }
 
 bool IsFullInspection(const InspectOptions& options) {
@@ -370,7 +377,8 @@ void PrepareForReuse(const FileView& data, const std::optional<DataVersion>& bef
   auto& check = findings.check;
   // Only the repair of a corrupt database needs further checks.
   if (check && check->clean() && findings.amends.empty()) check->survey.reset();
-  if (!before || findings.Unknown() != nullptr || (check && !check->unreadable_free.empty())) return;
+  if (!before || findings.Unknown() != nullptr || (check && !check->unreadable_free.empty()))
+    return;
   auto after = ReadDataVersion(data, findings.log);
   if (after && after->files == before->files) findings.version = std::move(after);
 }

@@ -58,7 +58,8 @@ Status InspectEntries(const FileView& data, Findings& findings) {
     const bool changes_members = ref.type != raftlog::EntryType::kNormal;
     if (!in_tail && ref.has_request()) ++findings.applied_requests;
     if (!changes_members && !in_tail &&
-        (ref.data_size == 0 || ref.is_routine || (ref.data_size > kLargestMembershipEntry && !is_upgrade))) {
+        (ref.data_size == 0 || ref.is_routine ||
+         (ref.data_size > kLargestMembershipEntry && !is_upgrade))) {
       continue;
     }
     ASSIGN_OR_RETURN(const auto entry, reader.Read(ref));

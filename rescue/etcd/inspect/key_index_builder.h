@@ -37,5 +37,4 @@ class KeyIndexBuilder {
   std::uint64_t bytes_in_range_ = 0;
 };
 
-
 }  // namespace rescue::etcd

@@ -2,11 +2,11 @@
 
 #include <unordered_map>
 
+#include "rescue/common/base/activity.h"
+#include "rescue/etcd/bolt/read_ahead.h"
 #include "rescue/etcd/kubernetes/object.h"
 #include "rescue/etcd/mvcc/key_filter.h"
 #include "rescue/etcd/mvcc/key_table.h"
-#include "rescue/common/base/activity.h"
-#include "rescue/etcd/bolt/read_ahead.h"
 
 namespace rescue::etcd {
 namespace {
@@ -29,7 +29,8 @@ class KeyTreeBuilder {
     if (it.source.leaf == nullptr) return Copy(it.record);
     if (positions_.empty()) {
       const auto key = EncodeRevision(it.record.revision);
-      first_key_ = ToBytes(ByteView(key).first(it.record.tombstone ? kTombstoneSize : kRevisionSize));
+      first_key_ =
+          ToBytes(ByteView(key).first(it.record.tombstone ? kTombstoneSize : kRevisionSize));
     }
     source_ = it.source;
     positions_.push_back(it.position);
@@ -50,8 +51,7 @@ class KeyTreeBuilder {
     if (source.file == &database_ && source.leaf->is_whole &&
         positions_.size() == source.leaf->count) {
       tree_.AddLeafPage(source.leaf->page, std::move(first_key_));
-    } else if (const auto content =
-                   source.Read()) {
+    } else if (const auto content = source.Read()) {
       for (const std::uint32_t position : positions_) Copy(content->records[position].record);
     } else {
       status_ = Fail(content.error());
@@ -390,7 +390,8 @@ Result<SelectedKeys> SelectKeys(const ScannedFile& database, const KeyMerge& pag
                                 const Coverage& coverage, const WalFill& fill) {
   ValueDecoder decoder;
   {
-    ASSIGN_OR_RETURN(SelectedKeys keys, KeySelector(database, pages, coverage, fill, decoder).Select());
+    ASSIGN_OR_RETURN(SelectedKeys keys,
+                     KeySelector(database, pages, coverage, fill, decoder).Select());
     ASSIGN_OR_RETURN(const std::size_t corrupt, decoder.ReadPending());
     if (corrupt == 0) return keys;
   }

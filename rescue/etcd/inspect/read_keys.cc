@@ -1,9 +1,9 @@
 #include "rescue/etcd/inspect/read_keys.h"
 
+#include "rescue/common/base/activity.h"
 #include "rescue/common/edit/overlay.h"
 #include "rescue/etcd/inspect/key_index_builder.h"
 #include "rescue/etcd/mvcc/wal_interpreter.h"
-#include "rescue/common/base/activity.h"
 
 namespace rescue::etcd {
 namespace {
@@ -77,7 +77,8 @@ class MemberKeyReader {
       : data_(data), findings_(findings) {}
 
   // Returns null if the database has changed too much meanwhile.
-  std::shared_ptr<KeyIndex> ReadDatabaseAndTail(const std::optional<HashOptions>& options, std::optional<KeySpaceHash>& hash) &&;
+  std::shared_ptr<KeyIndex> ReadDatabaseAndTail(const std::optional<HashOptions>& options,
+                                                std::optional<KeySpaceHash>& hash) &&;
   // Returns null unless the WAL begins with the cluster's first entry.
   std::shared_ptr<KeyIndex> ReplayWal() &&;
 
@@ -129,7 +130,8 @@ MemberKeyReader::Outcome MemberKeyReader::Sweep(const std::optional<HashOptions>
     if (auto hasher = KeySpaceHasher::For(*database, *options)) hasher_ = *std::move(hasher);
   }
   HeldRecord held;
-  const OutlineRequest request{.last = revision_, .value_crc = true, .raw_crc = hasher_.has_value()};
+  const OutlineRequest request{
+      .last = revision_, .value_crc = true, .raw_crc = hasher_.has_value()};
   const bolt::Swept swept = SweepOutlines(**bucket, request, [&](const KeyOutline& record) {
     if (hasher_) hasher_->Add(record);
     held.revision = record.revision;
@@ -196,9 +198,9 @@ MemberKeyReader::Outcome MemberKeyReader::ReadStablePart() {
     const auto bounds = ReadRevisionBounds(*database);
     const Outcome outcome = bounds ? ReadPart(*database) : Outcome::kCorrupt;
     if (const auto now = OpenDatabase(); !now || now->meta() != database->meta()) {
-hasher_.reset();  // It would see this part twice.
-continue;
-}
+      hasher_.reset();  // It would see this part twice.
+      continue;
+    }
     if (outcome == Outcome::kCorrupt) return outcome;
     const bool is_compacting =
         bounds_ && (bounds->compacted != bounds_->compacted ||
@@ -261,7 +263,8 @@ std::shared_ptr<KeyIndex> MemberKeyReader::Finish(bool is_corrupt) {
   return index;
 }
 
-std::shared_ptr<KeyIndex> MemberKeyReader::ReadDatabaseAndTail(const std::optional<HashOptions>& options, std::optional<KeySpaceHash>& hash) && {
+std::shared_ptr<KeyIndex> MemberKeyReader::ReadDatabaseAndTail(
+    const std::optional<HashOptions>& options, std::optional<KeySpaceHash>& hash) && {
   const Backend& backend = *findings_.backend;
   const std::uint64_t applied = backend.consistent_index;
   revision_ = std::max({backend.latest.main, backend.compacted, std::uint64_t{1}});
@@ -330,7 +333,7 @@ KeysAndHash ReadKeysAndHash(const FileView& data, const Findings& findings,
       index ? index->is_corrupt && findings.amends.empty() : !findings.backend;
   auto replayed = lacks_records ? MemberKeyReader(files, findings).ReplayWal() : nullptr;
   if (replayed && (!index || replayed->revision >= index->revision)) index = std::move(replayed);
- return read;
+  return read;
 }
 
 void MarkUnloggedValues(const FileView& data, const Findings& findings, KeyIndex& index) {

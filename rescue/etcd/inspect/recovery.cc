@@ -159,8 +159,8 @@ class Recoverer {
 
   Result<std::optional<Findings>> TryPreviousCommit() const {
     if (!WalContinuesPrevious()) return std::nullopt;
-    ASSIGN_OR_RETURN(Findings previous,
-                     inspect_(found_, {previous_->edit}, RecoveryBy(Recovery::Method::kPreviousCommit)));
+    ASSIGN_OR_RETURN(Findings previous, inspect_(found_, {previous_->edit},
+                                                 RecoveryBy(Recovery::Method::kPreviousCommit)));
     if (previous.amends.empty()) return previous;
     if (!FindCorruptStructure(previous).empty() || !FindWrongContent(previous).empty()) {
       return std::nullopt;
@@ -247,7 +247,8 @@ class Recoverer {
       recovery.cause = "its tree lacks records that other pages have";
     }
     recovery.loss = std::move(result->loss);
-    ASSIGN_OR_RETURN(Findings after, inspect_(found_, std::move(result->edits), std::move(recovery)));
+    ASSIGN_OR_RETURN(Findings after,
+                     inspect_(found_, std::move(result->edits), std::move(recovery)));
     if (!FindCorruptStructure(after).empty()) return std::nullopt;
     after.missing_bytes = found_.missing_bytes;
     if (result->uses_wal && !after.recovery.is_lossless()) {

@@ -11,7 +11,8 @@ namespace rescue::etcd {
 
 // Inspects the data directory as it is after `edits`, with all pages checked. `recovery` becomes part
 // of the findings.
-using InspectEdited = std::function<Result<Findings>(const Findings& earlier, edit::EditList edits, Recovery recovery)>;
+using InspectEdited = std::function<Result<Findings>(const Findings& earlier, edit::EditList edits,
+                                                     Recovery recovery)>;
 
 // `found` describes `data` as it is. `unwatched` is the same view, for reads that may fail without
 // consequence. Returns `found` or the findings of a better state.

@@ -1,12 +1,12 @@
 #include "rescue/etcd/inspect/wal_fill.h"
 
+#include "rescue/common/base/activity.h"
 #include "rescue/common/base/proto.h"
 #include "rescue/etcd/inspect/bump.h"
 #include "rescue/etcd/inspect/older_wal.h"
 #include "rescue/etcd/inspect/segment_replay.h"
 #include "rescue/etcd/inspect/wal_continuity.h"
 #include "rescue/etcd/mvcc/revision_timeline.h"
-#include "rescue/common/base/activity.h"
 
 namespace rescue::etcd {
 namespace {
@@ -102,7 +102,8 @@ class WindowFill {
       const std::uint64_t main = it.record.revision.main;
       if (revisions_.empty() || revisions_.back().main != main)
         revisions_.emplace_back().main = main;
-      revisions_.back().records.push_back({it.record.revision, std::string(AsText(it.record.key)), it.state()});
+      revisions_.back().records.push_back(
+          {it.record.revision, std::string(AsText(it.record.key)), it.state()});
     }));
     std::ranges::reverse(revisions_);
     MatchRevisions(window_, revisions_);
@@ -562,7 +563,8 @@ Result<std::uint64_t> FillWindows(const FillSources& sources, std::uint64_t high
   };
   const auto bytes_from = [&](std::uint64_t index) {
     std::uint64_t bytes = 0;
-    for (const raftlog::EntryRef& it : readable.entries) bytes += it.index >= index ? it.data_size : 0;
+    for (const raftlog::EntryRef& it : readable.entries)
+      bytes += it.index >= index ? it.data_size : 0;
     return bytes;
   };
   Activity activity("searching the WAL", bytes_from(0));

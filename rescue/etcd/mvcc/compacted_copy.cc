@@ -1,8 +1,8 @@
 #include "rescue/etcd/mvcc/compacted_copy.h"
 
+#include "rescue/common/base/activity.h"
 #include "rescue/common/base/checksum.h"
 #include "rescue/etcd/bolt/check.h"
-#include "rescue/common/base/activity.h"
 
 namespace rescue::etcd {
 namespace {

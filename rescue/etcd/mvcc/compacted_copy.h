@@ -6,8 +6,8 @@
 #pragma once
 
 #include "rescue/etcd/bolt/file_writer.h"
-#include "rescue/etcd/mvcc/key_prefix.h"
 #include "rescue/etcd/mvcc/key_outline.h"
+#include "rescue/etcd/mvcc/key_prefix.h"
 #include "rescue/etcd/mvcc/key_table.h"
 
 namespace rescue::etcd {

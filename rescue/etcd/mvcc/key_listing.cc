@@ -14,7 +14,8 @@ class KeyCollector {
 
   Status Collect(const bolt::Database& database, std::uint64_t revision) {
     RETURN_IF_ERROR(Pass(database, revision));
-    if (!cutoff_ || rows_.size() >= std::min<std::uint64_t>(request_.limit, live_.size())) return {};
+    if (!cutoff_ || rows_.size() >= std::min<std::uint64_t>(request_.limit, live_.size()))
+      return {};
     // So many of the kept keys were deleted later that dropped ones belong in the answer.
     cutoff_.reset();
     knows_live_keys_ = true;
@@ -129,9 +130,11 @@ Result<std::vector<Bytes>> ReadValues(const bolt::Database& database,
   };
   for (std::size_t i = 0; i < keys.size() && keys.size() <= kMaxLookups; ++i) {
     const std::uint64_t revision = keys[i].mod_revision;
-    if (!is_found[i]) RETURN_IF_ERROR(ForEachWantedRecord(database, {revision, revision}, take, {}));
+    if (!is_found[i])
+      RETURN_IF_ERROR(ForEachWantedRecord(database, {revision, revision}, take, {}));
   }
-  if (compat::Contains(is_found, false)) RETURN_IF_ERROR(ForEachWantedRecord(database, {}, take, {}));
+  if (compat::Contains(is_found, false))
+    RETURN_IF_ERROR(ForEachWantedRecord(database, {}, take, {}));
   if (!compat::Contains(is_found, false)) return values;
   return Fail(ErrorKind::kDataDamaged, "bad-key-record",
               "cannot read a value: its record disappeared while the database was being read",

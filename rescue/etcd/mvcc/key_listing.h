@@ -34,8 +34,8 @@ struct KeyListing {
   std::uint64_t latest_revision = 0;   // of the backend
   std::uint64_t compact_revision = 0;  // lower ones cannot be looked at
   std::uint64_t matching = 0;          // keys, with those beyond the limit
-  std::deque<ListedKey> keys;  // ascending
-  std::vector<Bytes> values;  // of these keys, if they were requested
+  std::deque<ListedKey> keys;          // ascending
+  std::vector<Bytes> values;           // of these keys, if they were requested
 };
 
 // One pass over the records, and another one for the values. A key beyond the limit takes 35 bytes.

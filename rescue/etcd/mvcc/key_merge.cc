@@ -1,7 +1,7 @@
 #include "rescue/etcd/mvcc/key_merge.h"
 
-#include "rescue/etcd/kubernetes/object.h"
 #include "rescue/common/base/activity.h"
+#include "rescue/etcd/kubernetes/object.h"
 
 namespace rescue::etcd {
 namespace {
@@ -24,7 +24,9 @@ MergedRecord ToMergedRecord(const OpenLeaf& copy) {
           .position = copy.position,
           .is_linked = copy.leaf->is_linked,
           .survived = copy.leaf->compacted,
-          .value_digest = copy.content.has_values() ? std::nullopt : std::optional(copy.content.value_digests[copy.position])};
+          .value_digest = copy.content.has_values()
+                              ? std::nullopt
+                              : std::optional(copy.content.value_digests[copy.position])};
 }
 
 bool AreEqualCopies(const OpenLeaf& a, const OpenLeaf& b) {
@@ -32,7 +34,8 @@ bool AreEqualCopies(const OpenLeaf& a, const OpenLeaf& b) {
   const auto& [other, other_trust, other_follows] = b.next();
   if (one_trust == Trust::kCorrupt || other_trust == Trust::kCorrupt) return false;
   if (one.tombstone != other.tombstone) return false;
-  if (a.content.has_values() && b.content.has_values()) return Equal(one.raw_value, other.raw_value);
+  if (a.content.has_values() && b.content.has_values())
+    return Equal(one.raw_value, other.raw_value);
   return Equal(one.key, other.key) && ToMergedRecord(a).state() == ToMergedRecord(b).state();
 }
 
@@ -125,8 +128,13 @@ class OpenLeaves {
 
   // Choosing between different copies needs their values.
   Status ReadIfDifferent(std::span<const OpenLeaf* const> copies) {
-    const auto is_equal = [&](const OpenLeaf* it) { return AreEqualCopies(*copies.front(), *it); };
-    if (std::ranges::all_of(copies.subspan(1), is_equal)) return {};
+    const OpenLeaf* first = nullptr;
+    const auto agrees = [&](const OpenLeaf* it) {
+      if (it->next().trust == Trust::kCorrupt) return true;  // It loses against any other copy.
+      if (first == nullptr) first = it;
+      return first == it || AreEqualCopies(*first, *it);
+    };
+    if (std::ranges::all_of(copies, agrees)) return {};
     for (OpenLeaf& leaf : leaves_) {
       if (leaf.content.has_values() || !compat::Contains(copies, &leaf)) continue;
       ASSIGN_OR_RETURN(leaf.content, leaf.Read());

@@ -45,7 +45,8 @@ void PackOutline(const KeyOutline& it, std::string& packed) {
   for (const std::uint64_t number :
        {it.revision.main, it.revision.sub, std::uint64_t{it.tombstone ? 1U : 0U},
         base - it.create_revision, base - it.mod_revision, it.version, it.lease, it.value_size,
-        it.raw_value_size - it.value_size, std::uint64_t{it.value_crc}, std::uint64_t{it.raw_crc}}) {
+        it.raw_value_size - it.value_size, std::uint64_t{it.value_crc},
+        std::uint64_t{it.raw_crc}}) {
     PackNumber(number, packed);
   }
   PackBytes(it.key, packed);

@@ -1,8 +1,8 @@
 #include "rescue/etcd/mvcc/keyspace.h"
 
+#include "rescue/common/base/activity.h"
 #include "rescue/etcd/mvcc/backend.h"
 #include "rescue/etcd/mvcc/key_table.h"
-#include "rescue/common/base/activity.h"
 
 namespace rescue::etcd {
 namespace {
@@ -152,7 +152,8 @@ bool KeySpaceHasher::Add(const KeyOutline& record) {
 
 Result<KeySpaceHash> KeySpaceHasher::Finish(const bolt::Database& database) const {
   if (is_full_) return TooManyKeys("hash the key space");
-  bool leaves_out = always_leaves_out_ || ends_with_put_ || old_.empty() || compat::Contains(is_visible_, true);
+  bool leaves_out =
+      always_leaves_out_ || ends_with_put_ || old_.empty() || compat::Contains(is_visible_, true);
   if (!leaves_out) {
     ASSIGN_OR_RETURN(leaves_out, AnyKeyLives(database, result_.revision));
   }

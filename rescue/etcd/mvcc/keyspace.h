@@ -1,6 +1,8 @@
 // The hashes and numbers that etcd's own tools print for a database.
 #pragma once
 
+#include <deque>
+
 #include "rescue/common/base/base.h"
 #include "rescue/common/base/checksum.h"
 #include "rescue/common/base/file.h"
@@ -8,7 +10,6 @@
 #include "rescue/etcd/bolt/database.h"
 #include "rescue/etcd/mvcc/key_outline.h"
 #include "rescue/etcd/mvcc/key_table.h"
-#include <deque>
 
 namespace rescue::etcd {
 

@@ -2,8 +2,10 @@
 #include "rescue/etcd/mvcc/keyspace.h"
 
 #include <catch2/catch_test_macros.hpp>
+#include <catch2/generators/catch_generators.hpp>
 
 #include "rescue/etcd/mvcc/history_testing.h"
+#include "rescue/etcd/mvcc/key_listing.h"
 
 namespace rescue::etcd {
 namespace {
@@ -46,17 +48,16 @@ TEST_CASE("ListsWhatAClientWouldSee") {
   CHECK(range.latest_revision == 8);
   CHECK(range.matching == 3);
   REQUIRE(range.keys.size() == 3);
-  CHECK(range.keys[0] ==
-        ListedKey{ToBytes(AsBytes("/pods/a")), 2, 4, 2, 0, 3, ToBytes(AsBytes("333"))});
-  CHECK(range.keys[1] ==
-        ListedKey{ToBytes(AsBytes("/pods/b")), 7, 8, 2, 78, 6, ToBytes(AsBytes("666666"))});
-  CHECK(range.keys[2] ==
-        ListedKey{ToBytes(AsBytes("/secrets/c")), 6, 6, 1, 0, 4, ToBytes(AsBytes("4444"))});
+  CHECK(range.values ==
+        std::vector{ToBytes(AsBytes("333")), ToBytes(AsBytes("666666")), ToBytes(AsBytes("4444"))});
+  CHECK(range.keys[0] == ListedKey{ToBytes(AsBytes("/pods/a")), 2, 4, 2, 0, 3});
+  CHECK(range.keys[1] == ListedKey{ToBytes(AsBytes("/pods/b")), 7, 8, 2, 78, 6});
+  CHECK(range.keys[2] == ListedKey{ToBytes(AsBytes("/secrets/c")), 6, 6, 1, 0, 4});
 }
 
 TEST_CASE("ValuesComeOnlyWhenAskedFor") {
   const auto range = List({}).value();
-  CHECK_FALSE(range.keys[0].value.has_value());
+  CHECK(range.values.empty());
   CHECK(range.keys[0].value_size == 3);
 }
 
@@ -114,6 +115,26 @@ TEST_CASE("MoreKeysThanMemoryAreRefused") {
   for (int i = 0; i < 20; ++i) history.Put("k", "v").Delete("k");
   request.max_memory = 500;
   CHECK(Names(List(request, {}, history)).empty());
+}
+
+TEST_CASE("ALimitBoundsTheMemoryAlsoIfTheLowestKeysAreDeletedLater") {
+  constexpr int kKeys = 12'000;
+  const int deleted = GENERATE(0, 6000, kKeys - 1);
+  const auto name = [](int number) { return fmt::format("{:05}", number); };
+  History history;
+  for (int i = 0; i < kKeys; ++i) history.Put(name(i * 7 % kKeys), "old");
+  history.Put(name(deleted), "new");
+  for (int i = 0; i < deleted; ++i) history.Delete(name(i));
+  RangeRequest request;
+  request.values = true;
+  request.max_memory = kMiB;
+  CHECK_FALSE(List(request, {}, history));
+  request.limit = 2;
+  const auto listing = List(request, {}, history).value();
+  CHECK(std::cmp_equal(listing.matching, kKeys - deleted));
+  CHECK(Names(listing) ==
+        (deleted + 1 < kKeys ? Texts{name(deleted), name(deleted + 1)} : Texts{name(deleted)}));
+  CHECK(AsText(listing.values.front()) == "new");
 }
 
 TEST_CASE("TheRecordOfABumpedRevisionIsNoKey") {

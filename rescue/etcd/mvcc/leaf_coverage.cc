@@ -214,7 +214,8 @@ class CoverageMeter {
       covered_.emplace_back(leaf.first, std::max(NextAfter(leaf.last), end));
       return {};
     }
-    ASSIGN_OR_RETURN(const LeafContent content, RecallKeyLeaf(*file.file, file.meta.page_size, leaf));
+    ASSIGN_OR_RETURN(const LeafContent content,
+                     RecallKeyLeaf(*file.file, file.meta.page_size, leaf));
     Revision previous;
     for (const auto& [record, trust, follows_previous] : content.records) {
       const bool is_jump =

@@ -1,7 +1,7 @@
 #include "rescue/etcd/mvcc/page_scan.h"
 
-#include "rescue/etcd/mvcc/key_filter.h"
 #include "rescue/common/base/activity.h"
+#include "rescue/etcd/mvcc/key_filter.h"
 #include "rescue/etcd/mvcc/key_outline.h"
 
 namespace rescue::etcd {
@@ -103,12 +103,13 @@ void KeepOutlines(std::span<const LeafRecord> records, std::size_t leaf_bytes, P
   constexpr std::uint64_t kUnconditionalBytes = 112 * kMiB;
   constexpr std::size_t kSmallestSaving = 16;
   constexpr std::size_t kBytesBesideKey = 20;
-  const std::size_t estimate = records.size() * (records.front().record.key.size() + kBytesBesideKey);
+  const std::size_t estimate =
+      records.size() * (records.front().record.key.size() + kBytesBesideKey);
   if (scan.outline_bytes > kUnconditionalBytes && estimate * kSmallestSaving > leaf_bytes) return;
   std::string packed;
   packed.reserve(2 * estimate);
   for (const LeafRecord& it : records) {
-    packed += static_cast<char>(it.trust);
+    packed += static_cast<char>(2 * std::to_underlying(it.trust) + (it.follows_previous ? 1 : 0));
     PackOutline(OutlineOf(it.record, {.value_crc = true}), packed);
   }
   scan.outline_bytes += packed.size();
@@ -125,9 +126,7 @@ void AddLeaf(const PageExtent& extent, std::uint64_t page_size, PageScan& scan) 
   leaf.first = leaf.last = records.front().record.revision;
   leaf.is_whole = is_whole;
   leaf.starts_with_bump = records.front().record.key.empty();
-  if (is_whole && std::ranges::all_of(records | std::views::drop(1), &LeafRecord::follows_previous)) {
-    KeepOutlines(records, extent.bytes.size(), scan);
-  }
+  KeepOutlines(records, extent.bytes.size(), scan);
   for (const auto& [record, trust, follows_previous] : records) {
     const Revision previous = std::exchange(leaf.last, record.revision);
     const std::uint64_t main = record.revision.main;
@@ -199,13 +198,13 @@ Result<LeafContent> RecallKeyLeaf(const ReadableFile& file, std::uint64_t page_s
                                   const KeyLeaf& leaf) {
   if (leaf.outlines.empty()) return ReadKeyLeaf(file, page_size, leaf);
   LeafContent content;
-  content.is_whole = true;
+  content.is_whole = leaf.is_whole;
   content.records.reserve(leaf.count);
   content.value_digests.reserve(leaf.count);
   for (std::string_view packed = leaf.outlines; !packed.empty();) {
     auto& [record, trust, follows_previous] = content.records.emplace_back();
-    follows_previous = content.records.size() > 1;
-    trust = static_cast<Trust>(packed.front());
+    follows_previous = packed.front() % 2 == 1;
+    trust = static_cast<Trust>(packed.front() / 2);
     packed.remove_prefix(1);
     const KeyOutline outline = TakeOutline(packed);
     record.revision = outline.revision;

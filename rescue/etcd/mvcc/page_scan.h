@@ -21,8 +21,8 @@ struct KeyLeaf {
   bool is_whole = false;  // as in LeafRecords
   bool has_suspects = false;
   bool starts_with_bump = false;
-  // For each record its trust and its packed outline, so that the leaf need not be read again. Empty
-  // if the leaf is damaged, or if memory is short.
+  // Its records in a packed form without values, so that the leaf need not be read again. Empty if
+  // memory is short.
   std::string outlines;
 
   // The rest is what the trees say about it (leaf_coverage.h).

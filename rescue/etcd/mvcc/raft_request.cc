@@ -309,8 +309,9 @@ bool IsRoutineRequest(ByteView data) {
   bool is_routine = true;
   const Status read = ReadFields(data, kMessage, [&](ProtoReader& field) {
     const std::uint32_t tag = field.tag();
-    is_routine = is_routine && (tag == kIdField || tag == kHeaderField || tag == kLeaseCheckpointField ||
-                                (tag >= kRangeField && tag <= kLeaseRevokeField));
+    is_routine =
+        is_routine && (tag == kIdField || tag == kHeaderField || tag == kLeaseCheckpointField ||
+                       (tag >= kRangeField && tag <= kLeaseRevokeField));
     field.skip();
     return true;
   });

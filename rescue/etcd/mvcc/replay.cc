@@ -337,7 +337,9 @@ KeyState StateOf(const KeyOutline& record) {
           record.value_digest()};
 }
 
-KeyState StateOf(const KeyRecord& record) { return StateOf(OutlineOf(record, {.value_crc = true})); }
+KeyState StateOf(const KeyRecord& record) {
+  return StateOf(OutlineOf(record, {.value_crc = true}));
+}
 
 HeldRecord HeldOf(const etcd::KeyRecord& record) {
   return {record.revision, std::string(AsText(record.key)), StateOf(record)};

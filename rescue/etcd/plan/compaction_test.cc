@@ -6,6 +6,7 @@
 
 #include "rescue/common/base/proto.h"
 #include "rescue/common/edit/executor.h"
+#include "rescue/etcd/mvcc/key_listing.h"
 #include "rescue/etcd/mvcc/keyspace.h"
 #include "rescue/etcd/raftlog/continuation.h"
 #include "tests/support/fixtures.h"
@@ -56,11 +57,12 @@ struct MemberToCompact : rescue::testing::Unpacked {
     return Rehearse(*files, findings, MakePlan(*files, findings, options).value()).value().plan();
   }
 
-  std::vector<ListedKey> Keys() const {
+  std::pair<std::deque<ListedKey>, std::vector<Bytes>> Keys() const {
     const auto file = files->Open(kBackendPath).value();
     RangeRequest all;
     all.values = true;
-    return ListKeys(bolt::Database::Open(*file).value(), all).value().keys;
+    const auto listing = ListKeys(bolt::Database::Open(*file).value(), all).value();
+    return {listing.keys, listing.values};
   }
 
   std::unique_ptr<RealFileSystem> files = Files();

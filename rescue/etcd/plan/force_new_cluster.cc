@@ -316,7 +316,8 @@ Result<HeldBack> HoldBack(const FileView& data, const Findings& findings, const 
   }
   ASSIGN_OR_RETURN(held.data, edit::MakeOverlay(data, held.append.edits));
   if (held.append.edits.empty()) return held;
-  ASSIGN_OR_RETURN(held.findings.log, raftlog::ReadLog(*held.data, kLogDirectory, {.earlier = &*findings.log}));
+  ASSIGN_OR_RETURN(held.findings.log,
+                   raftlog::ReadLog(*held.data, kLogDirectory, {.earlier = &*findings.log}));
   return held;
 }
 

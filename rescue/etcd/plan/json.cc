@@ -21,7 +21,7 @@ json AffectedKeysJson(const AffectedKeys& keys) {
   json document = {{"complete", keys.is_complete}};
   for (const Harm harm : kHarms) document[Name(harm)] = json::array();
   for (const auto& [key, harm] : keys.names) {
-    document[Name(harm)].push_back(Printable(key, 4 * key.size()));
+    document[Name(harm)].push_back(Escaped(key));
   }
   return document;
 }
@@ -439,7 +439,9 @@ json ToJsonWithoutKeys(const KeyListing& listing) {
 // Base64 and hexadecimal digits need no escaping.
 std::string KeyJsonText(const KeyListing& listing, std::size_t position, std::string_view indent) {
   const ListedKey& key = listing.keys[position];
-  const std::string value = listing.values.empty() ? ""
+  const std::string value =
+      listing.values.empty()
+          ? ""
           : fmt::format("{}  \"value\": \"{}\",\n", indent, ToBase64(listing.values[position]));
   return fmt::format(
       "{0}{{\n"
@@ -455,8 +457,8 @@ std::string KeyJsonText(const KeyListing& listing, std::size_t position, std::st
 }
 
 json ToJson(const PrefixUsage& row) {
-  return {{"prefix", Printable(row.prefix, 4 * row.prefix.size())},
-          {"resource", Printable(row.resource, 4 * row.resource.size())},
+  return {{"prefix", Escaped(row.prefix)},
+          {"resource", Escaped(row.resource)},
           {"keys", row.keys},
           {"bytes", row.bytes()},
           {"live_bytes", row.live_bytes},

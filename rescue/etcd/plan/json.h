@@ -5,11 +5,11 @@
 #include "rescue/common/base/json.h"
 #include "rescue/etcd/inspect/compare_members.h"
 #include "rescue/etcd/inspect/membership.h"
+#include "rescue/etcd/mvcc/key_listing.h"
 #include "rescue/etcd/mvcc/keyspace.h"
 #include "rescue/etcd/mvcc/usage.h"
 #include "rescue/etcd/plan/keys_json.h"
 #include "rescue/etcd/plan/plan.h"
-#include "rescue/etcd/mvcc/key_listing.h"
 
 namespace rescue::etcd {
 

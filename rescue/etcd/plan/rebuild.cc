@@ -230,7 +230,8 @@ Result<Plan> PlanRebuild(const FileView& data, const Findings& findings, const P
   // As if nothing had ever been applied: from there on it is force-new-cluster.
   ASSIGN_OR_RETURN(Emptied emptied, PlanEmpty(data, findings));
   ASSIGN_OR_RETURN(auto fresh, edit::MakeOverlay(data, emptied.edits));
-  const InspectOptions quick{.check_backend = false, .progress = {}, .node = findings.node};
+  const InspectOptions quick{
+      .check_backend = false, .progress = {}, .node = findings.node, .earlier = &findings};
   ASSIGN_OR_RETURN(Findings unapplied, Inspect(*fresh, quick));
   PlanOptions options = given;
   // What was written since a former rescue has its numbers from there; now all before it gets them.

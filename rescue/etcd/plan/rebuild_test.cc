@@ -6,6 +6,7 @@
 #include "rescue/common/base/proto.h"
 #include "rescue/common/edit/overlay.h"
 #include "rescue/etcd/inspect/findings.h"
+#include "rescue/etcd/mvcc/key_listing.h"
 #include "rescue/etcd/mvcc/keyspace.h"
 #include "rescue/etcd/plan/strategies.h"
 #include "rescue/etcd/raftlog/continuation.h"
@@ -66,11 +67,12 @@ TEST_CASE("KeysThatAreReadBeforeEtcdStartsAreInTheRebuiltDatabase") {
     RangeRequest request;
     request.prefix = prefix;
     request.values = true;
-    return ListKeys(bolt::Database::Open(*file).value(), request).value().keys;
+    return ListKeys(bolt::Database::Open(*file).value(), request).value();
   };
-  const auto oldest = std::ranges::min(list(*files, ""), {}, &ListedKey::mod_revision);
+  const auto oldest = std::ranges::min(list(*files, "").keys, {}, &ListedKey::mod_revision);
   PlanOptions options = Rebuild();
   options.keys_read_first = AsText(oldest.key);
+  const Bytes value = list(*files, options.keys_read_first).values.at(0);
   REQUIRE(files->Remove(kBackendPath));
   const Findings findings = Inspect(*files).value();
   const auto plan = MakePlan(*files, findings, options);
@@ -78,7 +80,9 @@ TEST_CASE("KeysThatAreReadBeforeEtcdStartsAreInTheRebuiltDatabase") {
   const auto rehearsed = Rehearse(*files, findings, *plan);
   if (!rehearsed) FAIL(rehearsed.error().message);
   const auto rebuilt = edit::MakeOverlay(*files, plan->edits).value();
-  CHECK(compat::Contains(list(*rebuilt, options.keys_read_first), oldest));
+  const KeyListing listing = list(*rebuilt, options.keys_read_first);
+  CHECK(listing.keys.at(0) == oldest);
+  CHECK(listing.values.at(0) == value);
 }
 
 // What the log compares is raised as well, and whoever joins begins where the survivor did.

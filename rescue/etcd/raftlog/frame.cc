@@ -202,8 +202,10 @@ Result<Frame> FrameReader::Read(std::uint64_t offset, std::uint64_t max_record_b
   return frame;
 }
 
-Result<std::uint64_t> FindNonzeroEnd(const ReadableFile& file, std::uint64_t from) {
-  std::uint64_t end = FindTrailingHole(file, from);
+Result<std::uint64_t> FindNonzeroEnd(const ReadableFile& file, std::uint64_t from,
+                                     std::uint64_t until) {
+  std::uint64_t end = std::min(FindTrailingHole(file, from), until);
+  if (end > from) file.WillRead({from, end - from});
   ReadBuffer buffer(kWindowBytes);
   while (end > from) {
     const std::uint64_t count = std::min(kWindowBytes, end - from);

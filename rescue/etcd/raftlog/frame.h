@@ -103,8 +103,10 @@ class FrameReader {
   std::uint64_t buffer_offset_ = 0;
 };
 
-// Behind the last byte of the file that is not zero, but not less than `from`.
-Result<std::uint64_t> FindNonzeroEnd(const ReadableFile& file, std::uint64_t from);
+// Behind the last byte of the file that is not zero, but not less than `from`. The caller may know
+// that only zeros come after `until`.
+Result<std::uint64_t> FindNonzeroEnd(const ReadableFile& file, std::uint64_t from,
+                                     std::uint64_t until = ~std::uint64_t{0});
 
 // What etcd takes for a torn write: a part of the payload that lies in one 512-byte sector of the
 // file is all zeros. etcd: wal/decoder.go, isTornEntry.

@@ -38,7 +38,7 @@ struct EntryRef {
   std::uint32_t data_offset = 0;    // of the entry's data
   std::uint32_t data_size = 0;      // bytes; 0 = no operation
   std::uint32_t segment : 23 = 0;   // in Log::segments
-  bool is_routine : 1 = false;  // as ReadOptions::is_routine has said
+  bool is_routine : 1 = false;      // as ReadOptions::is_routine has said
   EntryType type = EntryType::kNormal;
 
   bool has_request() const { return type == EntryType::kNormal && data_size > 0; }

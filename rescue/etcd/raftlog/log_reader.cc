@@ -1,10 +1,10 @@
 // ReadLog: one pass over all segments, in the order in which etcd reads them.
 // etcd: wal/wal.go (ReadAll, ValidSnapshotEntries), wal/decoder.go, wal/repair.go.
 
+#include "rescue/common/base/activity.h"
 #include "rescue/common/base/checksum.h"
 #include "rescue/etcd/raftlog/frame.h"
 #include "rescue/etcd/raftlog/log.h"
-#include "rescue/common/base/activity.h"
 
 namespace rescue::raftlog {
 namespace {
@@ -390,8 +390,22 @@ class LogScanner {
     tail.file_size = segment.size;
     tail.segments_after_end = log_.segments.size() - number_ - 1;
     ASSIGN_OR_RETURN(const auto file, view_.Open(segment.path));
-    ASSIGN_OR_RETURN(tail.nonzero_end, FindNonzeroEnd(*file, tail.offset));
+    ASSIGN_OR_RETURN(tail.nonzero_end,
+                     FindNonzeroEnd(*file, tail.offset, StartOfKnownZeros(*file)));
+    if (!file->destroyed().empty()) log_.segments[number_].version.reset();
     return ClassifyEnd(*file);
+  }
+
+  // The earlier result has checked the preallocated rest of the file.
+  std::uint64_t StartOfKnownZeros(const ReadableFile& file) const {
+    const Log* const earlier = options_.earlier;
+    if (earlier == nullptr || earlier->end.path != log_.end.path) return file.size();
+    const auto differences =
+        FindDifferences(earlier->segments[earlier->end.segment].version, file.version());
+    if (!differences) return file.size();
+    std::uint64_t start = earlier->end.nonzero_end;
+    for (const ByteRange& range : *differences) start = std::max(start, range.end());
+    return start;
   }
 
   Status ClassifyEnd(const ReadableFile& file) {

@@ -1,7 +1,6 @@
 #include "rescue/live/cluster/endpoints.h"
 
-#include <thread>
-
+#include "rescue/common/base/side_by_side.h"
 #include "rescue/live/cluster/etcd_client.h"
 #include "rescue/live/cluster/member_client.h"
 #include "rescue/live/cluster/member_queries.h"
@@ -74,13 +73,8 @@ Peer AskEndpoint(const datadir::Target& target, const std::string& url) {
 std::vector<Peer> AskAll(const datadir::Target& target, std::vector<std::string> urls) {
   urls.resize(std::min(urls.size(), kMaxEndpoints));
   std::vector<Peer> peers(urls.size());
-  {
-    std::vector<std::jthread> threads;
-    threads.reserve(urls.size());
-    for (std::size_t i = 0; i < urls.size(); ++i) {
-      threads.emplace_back([&, i] { peers[i] = AskEndpoint(target, urls[i]); });
-    }
-  }
+  SideBySide(
+      urls.size(), [&](std::size_t i) { peers[i] = AskEndpoint(target, urls[i]); }, kMaxEndpoints);
   return peers;
 }
 

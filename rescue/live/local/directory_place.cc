@@ -350,14 +350,16 @@ Status Directory::Close(Status done, const etcd::Plan* plan, report::Closed& res
   if (applied || (!done && done.error().code == "in-use")) made_.Keep();
   if (Status stopped = StopWaitingEtcd(plan); done && !stopped) return stopped;
   if (!applied || facts_.ended_at == 0) return done;
-  const std::uint64_t term = NewestTerm(target_);
+  const auto findings = context_.published().findings;
+  const raftlog::Log* const earlier = findings && findings->log ? &*findings->log : nullptr;
+  const std::uint64_t term = NewestTerm(target_, earlier);
   Unlock();
   if (restarts_.is_no() || (restarts_.is_unknown() && !WaitForSuccessor(target_))) {
     result.leads = false;
     return done;
   }
   return context_.Do(session::Stage::kStart, [&]() -> Result<std::string> {
-    result.leads = WaitUntilItLeads(target_, term);
+    result.leads = WaitUntilItLeads(target_, term, earlier);
     result.started_at = std::time(nullptr);
     return std::string(*result.leads ? "etcd has restarted and is the leader"
                                      : "etcd has not restarted yet");

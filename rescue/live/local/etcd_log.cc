@@ -50,7 +50,7 @@ LogText ReadNewest(const FileView& view, const std::vector<std::string>& paths, 
   }
   if (files.empty()) return {};
   const auto& [written, newest] = *files.rbegin();
-  LogText log{{}, "tail -n 50 " + ShellWord("/" + Printable(newest, 400)), written};
+  LogText log{{}, "tail -n 50 " + ShellWord("/" + newest), written};
   if (!only_one)
     log.restarts = static_cast<unsigned>(std::strtoul(LastName(newest).c_str(), nullptr, 10));
   if (files.size() > 1 && !only_one) {

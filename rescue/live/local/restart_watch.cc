@@ -49,7 +49,8 @@ std::uint64_t NewestTerm(const datadir::Target& target, const raftlog::Log* earl
   return std::max(log->last_term(), log->hard_state ? log->hard_state->term : 0);
 }
 
-bool WaitUntilItLeads(const datadir::Target& target, std::uint64_t term, const raftlog::Log* earlier) {
+bool WaitUntilItLeads(const datadir::Target& target, std::uint64_t term,
+                      const raftlog::Log* earlier) {
   const auto directory = target.places.log != nullptr
                              ? target.places.log->OpenDescriptor("", O_PATH)
                              : target.places.directory->OpenDescriptor(etcd::kLogDirectory, O_PATH);
@@ -63,8 +64,9 @@ bool WaitUntilItLeads(const datadir::Target& target, std::uint64_t term, const r
   for (bool changed = true;
        std::chrono::steady_clock::now() < deadline && !SignalsWait::HasCome();) {
     // A record that is half written now is complete at the next event.
-    const auto log = changed ? raftlog::ReadLog(*target.data, etcd::kLogDirectory, {.earlier = earlier})
-                             : Result<raftlog::Log>(raftlog::Log());
+    const auto log = changed
+                         ? raftlog::ReadLog(*target.data, etcd::kLogDirectory, {.earlier = earlier})
+                         : Result<raftlog::Log>(raftlog::Log());
     if (log && log->last_term() > term) {
       if (datadir::IsLocked(target.places).is_yes()) return true;
       term = log->last_term();  // etcd has exited again

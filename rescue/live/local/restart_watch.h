@@ -1,8 +1,8 @@
 // Watches the WAL for the etcd that a supervisor starts after a rescue.
 #pragma once
 
-#include "rescue/repair/datadir/data_dir.h"
 #include "rescue/etcd/raftlog/log.h"
+#include "rescue/repair/datadir/data_dir.h"
 
 namespace rescue::live {
 
@@ -15,6 +15,7 @@ bool WaitForSuccessor(const datadir::Target& target);
 std::uint64_t NewestTerm(const datadir::Target& target, const raftlog::Log* earlier);
 // Waits until an etcd runs on this data and is the leader, which shows in a WAL entry of a term
 // after `term`. Returns false after a minute, or if a signal arrives.
-bool WaitUntilItLeads(const datadir::Target& target, std::uint64_t term, const raftlog::Log* earlier);
+bool WaitUntilItLeads(const datadir::Target& target, std::uint64_t term,
+                      const raftlog::Log* earlier);
 
 }  // namespace rescue::live

@@ -31,7 +31,7 @@ constexpr TlsFlags kTlsFlags[] = {{true, "peer-cert-file", "peer-key-file", "pee
                                   {false, "client-cert-file", "client-key-file", ""}};
 
 std::string ShownPath(const node::Layout& layout, const char* flag) {
-  return Printable(layout.etcd->tls.at(flag), 200);
+  return layout.etcd->tls.at(flag);
 }
 
 // Returns the file's path in the view, or an empty string if it is not set or is inside an image.
@@ -46,7 +46,11 @@ std::string PathOf(const node::Layout& layout, const char* flag) {
 // The file may hold a private key, so it is read into secret memory.
 Result<SecretBytes> ReadPem(const FileView& view, const std::string& path) {
   ASSIGN_OR_RETURN(const auto file, view.Open(path));
-  SecretBytes pem(std::min(file->size(), kMaxPemSize));
+  if (file->size() > kMaxPemSize) {
+    return Fail(ErrorKind::kDataDamaged, "too-large",
+                fmt::format("{} is larger than the limit of {}", path, FormatSize(kMaxPemSize)));
+  }
+  SecretBytes pem(file->size());
   RETURN_IF_ERROR(file->ReadAt(0, pem.Reveal()));
   return pem;
 }
@@ -146,7 +150,7 @@ std::string CaChangedSinceStart(const datadir::Target& target) {
   const auto status = MachineFiles()->Stat(ca->second);
   const auto started = std::chrono::system_clock::now().time_since_epoch() - *age;
   const bool is_newer = status && std::chrono::nanoseconds(status->modified) > started;
-  return is_newer ? Printable("/" + ca->second, 200) : "";
+  return is_newer ? "/" + ca->second : "";
 }
 
 }  // namespace

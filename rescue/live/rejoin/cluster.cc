@@ -98,7 +98,7 @@ std::unexpected<Error> Ambiguous(const std::vector<const Contact*>& clusters) {
   choices.reserve(clusters.size());
   for (const Contact* contact : clusters) {
     choices.push_back(
-        fmt::format("--endpoints={} for {} at revision {}", ShellWord(Printable(contact->endpoint)),
+        fmt::format("--endpoints={} for {} at revision {}", ShellWord(contact->endpoint),
                     causes::NamesOf(contact->members, " and "), contact->status->revision));
   }
   return Fail(ErrorKind::kRefused, "ambiguous-cluster",

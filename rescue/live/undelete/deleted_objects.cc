@@ -5,11 +5,11 @@
 #include "rescue/common/base/text_encoding.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/kubernetes/object.h"
+#include "rescue/etcd/mvcc/key_outline.h"
 #include "rescue/etcd/mvcc/key_request.h"
 #include "rescue/live/undelete/content.h"
 #include "rescue/live/undelete/helm.h"
 #include "rescue/live/undelete/incidents.h"
-#include "rescue/etcd/mvcc/key_outline.h"
 
 namespace rescue::undelete {
 namespace {

@@ -199,10 +199,10 @@ Result<Bytes> StorageKeys::Open(std::string_view etcd_key, ByteView stored) cons
     return Fail(ErrorKind::kCannotUnlock, "object-encrypted-kms",
                 fmt::format("only the API server's KMS plugin {} can decrypt the object", name));
   }
-  return Fail(
-      ErrorKind::kCannotUnlock, "object-encrypted",
-      fmt::format("the object is encrypted with the key {} ({})", name, Printable(provider, 20)),
-      "specify the API server's EncryptionConfiguration with --encryption-config FILE");
+  return Fail(ErrorKind::kCannotUnlock, "object-encrypted",
+              fmt::format("the object is encrypted with the key {} ({}){}", name,
+                          Printable(provider, 20), unread_.empty() ? "" : "; cannot " + unread_),
+              "specify the API server's EncryptionConfiguration with --encryption-config FILE");
 }
 
 }  // namespace rescue::kubernetes

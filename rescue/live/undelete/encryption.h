@@ -21,6 +21,8 @@ class StorageKeys {
   // Adds those of an EncryptionConfiguration, a YAML file. Error "bad-encryption-configuration"
   // (kUsage); it quotes nothing.
   Status Add(ByteView configuration);
+  // Notes why a configuration could not be read, for the objects that cannot be opened.
+  void NoteUnread(std::string reason) { unread_ = std::move(reason); }
   // The value that the API server gave away under this key of etcd's; one that is not encrypted
   // stays as it is. Errors (kCannotUnlock): "object-encrypted", "object-encrypted-kms".
   Result<Bytes> Open(std::string_view etcd_key, ByteView stored) const;
@@ -32,6 +34,7 @@ class StorageKeys {
     SecretBytes secret;
   };
   std::vector<Key> keys_;
+  std::string unread_;
 };
 
 }  // namespace rescue::kubernetes

@@ -43,6 +43,7 @@ Result<kubernetes::StorageKeys> ReadStorageKeys(const RealFileSystem* volume,
   // What another one lacks, the next may have; what cannot be opened is said of each object.
   const auto add = [&](const Result<Bytes>& text) {
     if (text) (void)keys.Add(*text);
+    if (!text && !IsNotFound(text.error())) keys.NoteUnread(text.error().message);
   };
   if (volume == nullptr) {
     for (const pid_t process : host::ProcessesNamed("kube-apiserver")) {

@@ -9,9 +9,8 @@ std::string AsciiJson(const nlohmann::json& value) {
 }
 
 std::string ObjectArguments(const kubernetes::ObjectKey& name) {
-  const std::string object = ShellWord(Printable(name.resource + "/" + name.name, 600));
-  return name.space.empty() ? object
-                            : fmt::format("{} -n {}", object, ShellWord(Printable(name.space)));
+  const std::string object = ShellWord(name.resource + "/" + name.name);
+  return name.space.empty() ? object : fmt::format("{} -n {}", object, ShellWord(name.space));
 }
 
 }  // namespace
@@ -26,8 +25,7 @@ std::string ReleaseVolumeCommand(std::string_view volume, const std::string& cla
       fmt::format(R"([{{"op":"test","path":"/spec/claimRef/uid","value":{}}},)"
                   R"({{"op":"remove","path":"/spec/claimRef/uid"}}])",
                   AsciiJson(claim_uid));
-  return fmt::format("kubectl patch pv {} --type=json -p {}", ShellWord(Printable(volume, 300)),
-                     ShellWord(patch));
+  return fmt::format("kubectl patch pv {} --type=json -p {}", ShellWord(volume), ShellWord(patch));
 }
 
 std::string AdoptCommand(const kubernetes::ObjectKey& name, std::span<const NewOwner> owners) {

@@ -3,12 +3,12 @@
 #include <numeric>
 #include <unordered_set>
 
+#include "rescue/common/base/activity.h"
 #include "rescue/etcd/mvcc/backend.h"
 #include "rescue/etcd/mvcc/key_filter.h"
+#include "rescue/etcd/mvcc/key_outline.h"
 #include "rescue/etcd/mvcc/page_scan.h"
 #include "rescue/etcd/mvcc/stable_read.h"
-#include "rescue/etcd/mvcc/key_outline.h"
-#include "rescue/common/base/activity.h"
 
 namespace rescue::undelete {
 namespace {
@@ -70,16 +70,18 @@ template <typename Make, typename Take>
 Status ForEachRecordBeside(const FileView& data, std::string_view path, std::uint64_t first,
                            std::uint64_t last, const auto& matters, const Make& make,
                            const Take& take) {
-  const bolt::Swept swept =
-      SweepKeyBucket(data, path, {first, last}, std::cref(matters), [&](const etcd::KeyRecord& record) {
-        if (auto kept = make(record)) take(*std::move(kept));
-        return true;
-      });
+  const bolt::Swept swept = SweepKeyBucket(data, path, {first, last}, std::cref(matters),
+                                           [&](const etcd::KeyRecord& record) {
+                                             if (auto kept = make(record)) take(*std::move(kept));
+                                             return true;
+                                           });
   Bytes from = swept.records > 0 ? swept.last_key : etcd::StartOfRevision(first);
   if (swept.records > 0) from.push_back(std::byte{0});
   const auto bounds = ReadBoundsBeside(data, path);
   const std::uint64_t oldest = bounds ? std::max(first, bounds->compacted) : 0;
-  const auto position = [&](std::uint64_t revision) { return revision - std::min(revision, oldest); };
+  const auto position = [&](std::uint64_t revision) {
+    return revision - std::min(revision, oldest);
+  };
   Activity activity("reading the keys", bounds ? position(std::min(last, bounds->latest)) : 0);
   std::size_t most = kMostAtOnce;
   ReadBuffer room(64 * kKiB);
@@ -335,15 +337,16 @@ Status FindVanished(const FileView& data, std::string_view path, const ReadableF
   const auto is_gone = [&](const etcd::KeyRecord& record) {
     return !living.contains(kHash(AsText(record.key))) && wants(AsText(record.key));
   };
-  RETURN_IF_ERROR(etcd::ForEachWantedRecord(database, {}, is_gone, [&](const etcd::KeyRecord& record) {
-    const std::string key(AsText(record.key));
-    if (record.tombstone) {
-      vanished.erase(key);
-    } else {
-      vanished[key].Offer(record.revision.main, record.value, record.lease);
-    }
-    return true;
-  }));
+  RETURN_IF_ERROR(
+      etcd::ForEachWantedRecord(database, {}, is_gone, [&](const etcd::KeyRecord& record) {
+        const std::string key(AsText(record.key));
+        if (record.tombstone) {
+          vanished.erase(key);
+        } else {
+          vanished[key].Offer(record.revision.main, record.value, record.lease);
+        }
+        return true;
+      }));
   copies.merge(vanished);
   return {};
 }

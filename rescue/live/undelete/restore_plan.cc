@@ -85,10 +85,9 @@ void Planner::List(const DeletedObject& object) {
 
 void Planner::AddReplacement(const DeletedObject& object) {
   if (object.row.state == ObjectState::kClosed) return;
-  plan_.replacements.push_back(
-      fmt::format("{} {} --kind {} --at {} | kubectl replace -f -", request_.command,
-                  ShellWord(Printable(object.row.place, 400)),
-                  ShellWord(Printable(object.name.resource)), kVersionOfCopy));
+  plan_.replacements.push_back(fmt::format("{} {} --kind {} --at {} | kubectl replace -f -",
+                                           request_.command, ShellWord(object.row.place),
+                                           ShellWord(object.name.resource), kVersionOfCopy));
 }
 
 void Planner::ListLeases() {
@@ -188,7 +187,7 @@ bool Planner::IsReady(const DeletedObject& object, const json& value) {
   Note(fmt::format(
       "{} is held back, because its controller might replace {} with a new one: restore that "
       "dependency first, or select the held-back object with --kind {}",
-      object.row.Title(), (*state)->row.Title(), ShellWord(Printable(object.name.resource))));
+      object.row.Title(), (*state)->row.Title(), ShellWord(object.name.resource)));
   return false;
 }
 
@@ -234,7 +233,7 @@ Status Planner::AddDocuments() {
 // The API server can read its own stored bytes, even where this program cannot.
 void Planner::AddRawRestore(const DeletedObject& object) {
   const std::string key = ShellWord(object.row.key);
-  if (key != Printable(key, key.size())) return;
+  if (!CanBeArgument(object.row.key)) return;
   const bool is_earlier = object.needs_revision && object.row.revision != 0;
   plan_.missing.then.push_back(fmt::format(
       "{} --prefix {}{} --value | {} put {}", request_.command, key,
@@ -298,9 +297,9 @@ void Planner::AddAdoption(const DeletedObject& object, const json& value) {
 void Planner::AddFollowUps(const DeletedObject& object, const json& value) {
   const bool is_ready = ready_.contains(&object);
   const bool is_recreated = object.presence == Presence::kRecreated;
-  const std::string versions = fmt::format("{} {} --kind {} --older", request_.command,
-                                           ShellWord(Printable(object.row.place, 400)),
-                                           ShellWord(Printable(object.name.resource)));
+  const std::string versions =
+      fmt::format("{} {} --kind {} --older", request_.command, ShellWord(object.row.place),
+                  ShellWord(object.name.resource));
   if (is_ready) {
     if (const std::string_view warning = kubernetes::WarningFor(value); !warning.empty())
       Note(std::string(warning));
@@ -312,9 +311,8 @@ void Planner::AddFollowUps(const DeletedObject& object, const json& value) {
       Note(
           fmt::format("Helm release {0} was found only in the state \"uninstalling\": run `helm "
                       "rollback {0} {1} -n {2}` afterwards",
-                      ShellWord(Printable(object.release)),
-                      ShellWord(Printable(kubernetes::LabelOf(value, "version"))),
-                      ShellWord(Printable(object.name.space))));
+                      ShellWord(object.release), ShellWord(kubernetes::LabelOf(value, "version")),
+                      ShellWord(object.name.space)));
     }
   }
   const json settings = kubernetes::AddedSettings(value);

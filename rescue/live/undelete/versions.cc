@@ -177,11 +177,10 @@ std::vector<VersionList> KeyVersions::List(const DeletedObjects* cluster) const 
                      Compare(cluster, key)};
     if (cluster != nullptr) {
       const kubernetes::ObjectKey name = *kubernetes::ParseKey(key, cluster->prefix());
-      const std::string place = Printable(name.Place(), 400);
-      list.title =
-          Printable(name.kind + (name.group.empty() ? "" : "." + name.group)) + " " + place;
-      list.arguments =
-          fmt::format("{} --kind {}", ShellWord(place), ShellWord(Printable(name.resource)));
+      const std::string place = name.Place();
+      list.title = Printable(name.kind + (name.group.empty() ? "" : "." + name.group)) + " " +
+                   Printable(place, 400);
+      list.arguments = fmt::format("{} --kind {}", ShellWord(place), ShellWord(name.resource));
     }
     lists.push_back(std::move(list));
   }

@@ -13,10 +13,12 @@
 #include <exception>
 #include <system_error>
 
+#include "rescue/common/base/exception.h"
 #include "rescue/common/base/json.h"
 #include "rescue/common/base/secret_bytes.h"
 #include "rescue/common/base/signals_wait.h"
 #include "rescue/common/base/unique_fd.h"
+#include "rescue/programs/shared/progress_line.h"
 #include "rescue/repair/report/report.h"
 #include "rescue/unlock/secret/prompt.h"
 
@@ -73,11 +75,23 @@ void Console::Add(const std::string& device) {
 }
 
 void Console::Raw(std::string_view text) {
+  const auto hidden = ProgressLine::Hide();
   const int error = WriteAll(primary_, text);
   if (error != 0 && error != EPIPE) lost_ = error;
 }
 
 void Console::Line(std::string_view text) {
+  std::vector<std::string> lines;
+  for (const auto line : std::views::split(text, '\n'))
+    lines.push_back(Escaped(std::string_view(line)));
+  Document(fmt::to_string(fmt::join(lines, "\n")));
+}
+
+void Console::Answer(const std::vector<report::AnswerLine>& answer) {
+  for (const std::string& line : report::ToText(answer, emphasis())) Document(line);
+}
+
+void Console::Document(std::string_view text) {
   const std::string line = std::string(text) + "\n";
   Raw(line);
   for (const auto& fd : further_) (void)WriteAll(fd.get(), line);
@@ -106,7 +120,7 @@ void StageLines::Tell(const session::Event& event) const {
   if (!json_) return;
   constexpr auto kReplace = nlohmann::json::error_handler_t::replace;
   Console(STDERR_FILENO)
-      .Line(session::ToJson(event).dump(-1, ' ', /*ensure_ascii=*/true, kReplace));
+      .Document(session::ToJson(event).dump(-1, ' ', /*ensure_ascii=*/true, kReplace));
 }
 
 void StageLines::Started(session::Stage stage) {
@@ -148,6 +162,7 @@ void StageLines::HearSignals(session::Stage stage) {
 
 void StageLines::Working(session::Stage stage, std::string_view object, std::uint64_t done,
                          std::uint64_t total) {
+  if (ProgressLine::IsEnabled()) return;
   const auto now = std::chrono::steady_clock::now();
   if (total != total_ || done < first_) began_ = now, first_ = done, total_ = total;
   if (done >= total || now - told_ < std::chrono::seconds(5)) return;
@@ -173,7 +188,7 @@ int Finish(const Status& status, bool has_written, const std::function<void(Cons
     say(out);
     if (out.lost() != 0) lost = std::generic_category().message(out.lost());
   } catch (const std::exception& exception) {
-    lost = exception.what();
+    lost = ErrorFromException(exception).message;
   }
   Status end = status;
   if (!lost.empty()) {

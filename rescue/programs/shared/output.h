@@ -15,7 +15,12 @@ class Console {
   // A further terminal; one that does not exist is left out silently: an appliance has a serial
   // line or a screen or both.
   void Add(const std::string& device);
+  // Control characters other than line breaks are escaped, wherever the text came from.
   void Line(std::string_view text);
+  // With as much emphasis as the terminal shows.
+  void Answer(const std::vector<report::AnswerLine>& answer);
+  // JSON or YAML, which have their own escapes.
+  void Document(std::string_view text);
   // As it is, to the descriptor alone.
   void Raw(std::string_view text);
   void Lines(const std::vector<std::string>& lines, std::string_view indent = "");
@@ -46,7 +51,7 @@ class StageLines final : public session::Observer {
   void Started(session::Stage stage) override;
   void Ended(const session::StageTime& stage) override;
   void Progress(session::Stage stage, std::uint64_t done, std::uint64_t total) override;
-  // A line every few seconds: what is read, how much of it, how fast, how long it will take.
+  // For a log, a line every few seconds: what is read, how much of it, how fast, how long it will take.
   void Working(session::Stage stage, std::string_view object, std::uint64_t done,
                std::uint64_t total) override;
 

@@ -18,8 +18,10 @@ namespace {
 Result<std::optional<Bytes>> ReadInput() {
   Bytes text(kLargestJob + 1);
   const ssize_t size = ReadFrom(STDIN_FILENO, text);
-  if (size < 0 || static_cast<std::uint64_t>(size) > kLargestJob) {
-    return FailErrno("read", "standard input", size < 0 ? errno : EFBIG);
+  if (size < 0) return FailErrno("read", "standard input", errno);
+  if (static_cast<std::uint64_t>(size) > kLargestJob) {
+    return Fail(ErrorKind::kUsage, "bad-job",
+                "standard input is larger than the limit of " + FormatSize(kLargestJob));
   }
   text.resize(static_cast<std::size_t>(size));
   return std::optional(std::move(text));
@@ -127,7 +129,7 @@ int RunJobFile(const JobOptions& options) {
   }
 
   ShowEnd(console, end, !job || job->report.console);
-  if (options.json) Console(STDOUT_FILENO).Line(JsonText(JobEndJson(end)));
+  if (options.json) Console(STDOUT_FILENO).Document(JsonText(JobEndJson(end)));
   if (options.service.appliance) {
     console.Drain();
     (void)host::CarryOut(at_end);

@@ -1,4 +1,5 @@
 #include <filesystem>
+#include <fstream>
 
 #include "rescue/common/base/json.h"
 #include "rescue/programs/shared/at_boot.h"
@@ -18,6 +19,7 @@ Status TakePlan(RescueWords& words, std::vector<std::string>& line) {
   }
   const std::string file = places.directories.front();
   const auto text = ReadSmallFile(file, kLargestJob);
+  if (!text && std::ifstream(file).peek() == '{') return Fail(text.error());
   if (!text || !*text || !AsText(**text).starts_with('{')) return {};
   auto document = ParseJson(AsText(**text));
   if (!document) return Fail(std::move(document).error().Within("read " + file));

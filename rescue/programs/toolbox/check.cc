@@ -101,10 +101,10 @@ struct CheckCommand {
             }
             if (!is_first) out.Line("");
             if (all.size() > 1) out.Line(Printable(one.directory, 400) + ":");
-            if (one.ready) out.Lines(report::ToText(check::Answer(*one.ready), out.emphasis()));
+            if (one.ready) out.Answer(check::Answer(*one.ready));
             if (!one.ready && !is_first) out.Lines(report::ToText(one.ready.error()));
           }
-          if (places.json) out.Line(JsonText(WithOtherEtcds(std::move(documents))));
+          if (places.json) out.Document(JsonText(WithOtherEtcds(std::move(documents))));
         });
     if (is_in_answer) return static_cast<int>(status.error().kind);
     return code == 0 && all.front().concerns() > 0 ? 1 : code;

@@ -2,6 +2,7 @@
 
 #include <filesystem>
 
+#include "rescue/common/base/text_encoding.h"
 #include "rescue/repair/session/open_backups.h"
 
 namespace rescue::cli {
@@ -55,16 +56,23 @@ std::vector<std::string> UnitArguments(const Typed& typed) {
   return arguments;
 }
 
+// Within plain quotes, systemd reads escapes as a shell does within $'...'. It also expands % and $.
+std::string UnitWord(std::string_view word) {
+  const bool needs_escapes =
+      Escaped(word) != word || word.find_first_of("'\\") != std::string_view::npos;
+  std::string quoted;
+  for (const char c : needs_escapes ? EscapedShellWord(word).substr(1) : ShellWord(word)) {
+    quoted.append(c == '%' || c == '$' ? 2 : 1, c);
+  }
+  return quoted;
+}
+
 }  // namespace
 
 std::string CheckUnits(const Typed& typed) {
   std::error_code error;
-  std::string command = ShellWord(std::filesystem::read_symlink("/proc/self/exe", error).string());
-  for (const std::string& word : UnitArguments(typed)) {
-    command += ' ';
-    // systemd reads quotes as a shell does, but expands % and $ inside them too.
-    for (const char c : ShellWord(word)) command.append(c == '%' || c == '$' ? 2 : 1, c);
-  }
+  std::string command = UnitWord(std::filesystem::read_symlink("/proc/self/exe", error).string());
+  for (const std::string& word : UnitArguments(typed)) command += ' ' + UnitWord(word);
   return fmt::format(R"(# /etc/systemd/system/etcd-rescue-check.service
 [Unit]
 Description=Check whether this node's etcd could be recovered

@@ -10,6 +10,7 @@
 #include "rescue/common/base/text_encoding.h"
 #include "rescue/live/local/remote_mounts.h"
 #include "rescue/programs/shared/output.h"
+#include "rescue/programs/shared/progress_line.h"
 #include "rescue/programs/toolbox/corrections.h"
 #include "rescue/programs/toolbox/usage_error.h"
 #include "rescue/programs/toolbox/words.h"
@@ -217,11 +218,21 @@ Status RefuseStandIns(const CLI::App& app) {
   return {};
 }
 
+// The wizard and the server have a terminal to themselves, and so has a job with consoles.
+bool ShowsProgress(const std::vector<std::string>& typed) {
+  constexpr std::string_view kCommands[] = {"wizard", "serve", "internal"};
+  constexpr std::string_view kOptions[] = {"--json", "--progress", "--console"};
+  return !compat::Contains(kCommands, typed.front()) &&
+         std::ranges::none_of(typed, [&](std::string_view word) {
+           return compat::Contains(kOptions, word.substr(0, word.find('=')));
+         });
+}
+
 // Prints the error, and returns the exit code.
 int RejectUsage(const UsageError& error, const std::vector<std::string>& typed) {
   if (compat::Contains(typed, "--json")) {
     const auto document = report::FrameJson(OptionName(typed.front()), Fail(AsError(error)));
-    Console(STDOUT_FILENO).Line(JsonText(document));
+    Console(STDOUT_FILENO).Document(JsonText(document));
   }
   Console(STDERR_FILENO).Lines(UsageLines(error));
   return static_cast<int>(ErrorKind::kUsage);
@@ -257,17 +268,19 @@ int Main(int argc, const char* const* argv, std::string_view commit) {
     app.exit(error);  // prints the help or the version
     return std::cout.flush() ? 0 : static_cast<int>(ErrorKind::kOther);
   }
-  if (const Status meant = RefuseStandIns(app); !meant) {
-    return Finish(meant, /*has_written=*/false, [&](Console& out) {
-      if (as_json) out.Line(JsonText(report::FrameJson(first, meant)));
+  const auto fail = [&](const Status& status) {
+    return Finish(status, /*has_written=*/false, [&](Console& out) {
+      if (as_json) out.Document(JsonText(report::FrameJson(first, status)));
     });
-  }
+  };
+  if (const Status meant = RefuseStandIns(app); !meant) return fail(meant);
   try {
-    return chosen({app, std::move(typed)});
-  } catch (const std::exception& error) {
+    std::optional<ProgressLine> progress;
+    if (ShowsProgress(typed)) progress.emplace();
+    return chosen({app, typed});
+  } catch (const std::exception& exception) {
     // Whatever was open has been closed on the way.
-    Console(STDERR_FILENO).Line("error: " + ErrorFromException(error).message);
-    return static_cast<int>(ErrorKind::kOther);
+    return fail(Fail(ErrorFromException(exception)));
   }
 }
 

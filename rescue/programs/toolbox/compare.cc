@@ -12,7 +12,7 @@ namespace rescue::cli {
 namespace {
 
 std::string NodeOf(const etcd::Copy& survivor) {
-  return ShellWord(survivor.member_name.empty() ? "its node" : Printable(survivor.member_name, 40));
+  return ShellWord(survivor.member_name.empty() ? "its node" : survivor.member_name);
 }
 
 // What `diagnose --json` or `inspect --json` has printed on another machine.
@@ -43,17 +43,32 @@ std::string WithoutTerminalText(std::string_view text) {
 // "-" reads standard input.
 Result<ReportFile> ReadReportFile(const std::string& path) {
   constexpr std::size_t kLargest = std::size_t{64} << 20;
+  constexpr std::size_t kMaxValues = 1'000'000;
   using Pointer = nlohmann::json::json_pointer;
-  ASSIGN_OR_RETURN(const auto text, ReadSmallFile(path == "-" ? "/dev/stdin" : path, kLargest));
-  std::string content(text ? AsText(*text) : std::string_view());
-  auto document = ParseJson(content);
-  if (std::string inner = document ? "" : WithoutTerminalText(content); ParseJson(inner)) {
-    content = std::move(inner);
-    document = ParseJson(content);
+  const auto parse = [](std::string_view json) {
+    return ParseJson(json, kDeepestJson, kMaxValues);
+  };
+  const auto unusable = [](Error error) {
+    if (error.code != "permission") {
+      error.hint =
+          "compare takes data directories, disks, or the output of `diagnose --json`; for a "
+          "snapshot, use `status` or `plan --from`";
+    }
+    return Fail(std::move(error));
+  };
+  const auto text = ReadSmallFile(path == "-" ? "/dev/stdin" : path, kLargest);
+  if (!text) return unusable(text.error());
+  std::string_view content = *text ? AsText(**text) : std::string_view();
+  auto document = parse(content);
+  const std::string inner = document ? "" : WithoutTerminalText(content);
+  if (auto again = parse(inner == Trimmed(content) ? "" : inner)) {
+    content = inner;
+    document = std::move(again);
   }
-  if (!document) return Fail(document.error().Within("read " + path));
-  const auto at = [&](const char* pointer) {
-    return document->contains(Pointer(pointer)) ? document->at(Pointer(pointer)) : nlohmann::json();
+  if (!document) return unusable(document.error().Within("read " + path));
+  const nlohmann::json absent;
+  const auto at = [&](const char* pointer) -> const nlohmann::json& {
+    return document->contains(Pointer(pointer)) ? document->at(Pointer(pointer)) : absent;
   };
   const auto refuse = [&](std::string_view object, const Error& error) {
     const std::size_t line = LineOfField(content, fmt::format("{}.{}", object, error.message));
@@ -64,7 +79,7 @@ Result<ReportFile> ReadReportFile(const std::string& path) {
   };
   ReportFile file;
   file.name = std::filesystem::path(path).filename();
-  if (const nlohmann::json member_data = at("/diagnosis/member_data"); !member_data.is_null()) {
+  if (const nlohmann::json& member_data = at("/diagnosis/member_data"); !member_data.is_null()) {
     auto member = causes::ReadMemberReport(member_data);
     if (!member) return refuse("diagnosis.member_data", member.error());
     file.member = *std::move(member);
@@ -74,8 +89,8 @@ Result<ReportFile> ReadReportFile(const std::string& path) {
   auto summary = etcd::ReadSummary(at("/survivor"));
   if (!summary) return refuse("survivor", summary.error());
   summary->label = path;
-  if (const nlohmann::json stop = at("/taken_over/stop"); stop.is_string()) {
-    file.stop = fmt::format("on {}: {}", NodeOf(*summary), Printable(stop.get<std::string>()));
+  if (const nlohmann::json& stop = at("/taken_over/stop"); stop.is_string()) {
+    file.stop = fmt::format("on {}: {}", NodeOf(*summary), Escaped(stop.get<std::string>()));
   }
   file.summary = *std::move(summary);
   return file;
@@ -164,7 +179,7 @@ void NameByNode(std::vector<etcd::Copy>& survivors) {
     if (survivor.member_name.empty()) continue;
     const bool is_alone =
         std::ranges::count(all, survivor.member_name, &etcd::Copy::member_name) == 1;
-    const std::string name = Printable(survivor.member_name, 40);
+    const std::string name = Escaped(survivor.member_name);
     survivor.label = is_alone ? name : fmt::format("{} ({})", name, survivor.label);
   }
 }

@@ -396,7 +396,7 @@ int Conversation::SayPlanThatNeedsConsent(const Error& refusal) {
   session::Outcome planned = *command.planned;
   planned.diagnosis = outcome_.diagnosis;
   (void)Finish({}, /*has_written=*/false, [&](Console& out) {
-    out.Lines(report::ToText(report::Answer(command_, planned), out.emphasis()));
+    out.Answer(report::Answer(command_, planned));
     if (words_.places.verbose) out.Lines(report::ToText(planned));
   });
   const bool plans = command_ == session::Command::kPlan;
@@ -508,7 +508,7 @@ void Conversation::Say(const Status& status, Console& out) const {
     nlohmann::json document =
         report::ToJson(request_ ? request_->command : command_, outcome_, status);
     if (command_ == session::Command::kInspect) report::AddKeys(outcome_, document);
-    out.Line(JsonText(document));
+    out.Document(JsonText(document));
     return;
   }
   if (status || status.error().code == "not-confirmed") {
@@ -524,7 +524,7 @@ void Conversation::Say(const Status& status, Console& out) const {
                                     FormatOptions("--secret", words_.places.secrets)),
                         true});
     }
-    out.Lines(report::ToText(answer, out.emphasis()));
+    out.Answer(answer);
     if (outcome_.plan) SayWorstCases(*request_, out);
   }
   if (!words_.places.verbose) return;

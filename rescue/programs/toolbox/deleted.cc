@@ -279,7 +279,7 @@ struct DeletedCommand {
       if (places.json) {
         nlohmann::json document = report::FrameJson("deleted", status);
         if (status) document["deleted"] = result;
-        out.Line(JsonText(document));
+        out.Document(JsonText(document));
       } else if (status) {
         out.Lines(lines);
       }
@@ -383,7 +383,7 @@ struct DeletedCommand {
       if (document.kind == "Secret" && HidesSecrets()) {
         ++hidden;
       } else {
-        out.Line(document.text);
+        out.Document(document.text);
       }
     }
     if (hidden == 0) return;
@@ -435,6 +435,11 @@ struct DeletedCommand {
 
   std::string PutCommand(const OpenedData& data, const undelete::MissingObject& key,
                          const std::string& file, bool is_empty) const {
+    if (!CanBeArgument(key.key)) {
+      return fmt::format(
+          "# etcdctl cannot write the key {}, which has a zero byte; its value is in {}",
+          Escaped(key.key), Escaped((fs::path(folder) / file).string()));
+    }
     // etcdctl rejects empty input.
     return fmt::format(
         "{} put -- {} {}{}", data.Etcdctl(), ShellWord(key.key),
@@ -447,11 +452,13 @@ struct DeletedCommand {
     std::string command;
     std::map<std::string, Bytes> values;
     std::vector<std::string> commands;
+    std::size_t without_command = 0;
     nlohmann::json written = nlohmann::json::array();
     std::vector<undelete::VersionList> versions;
     const Status status = Read([&](const OpenedData& data) -> Status {
       commands.clear();  // the read may be repeated
       written.clear();
+      without_command = 0;
       std::unique_ptr<RealFileSystem> directory;
       std::optional<undelete::ValueFiles> files;
       if (!folder.empty()) {
@@ -463,6 +470,7 @@ struct DeletedCommand {
         if (show_value) values[key.key] = ToBytes(value);
         if (!files) return {};
         ASSIGN_OR_RETURN(const std::string file, files->Write(value));
+        if (!CanBeArgument(key.key)) ++without_command;
         commands.push_back(PutCommand(data, key, file, value.empty()));
         written.push_back({{"key", key.key},
                            {"path", (fs::path(folder) / file).string()},
@@ -488,7 +496,14 @@ struct DeletedCommand {
     });
     if (status && show_value) return PrintValue(values.begin()->first, values.begin()->second);
     if (status && !commands.empty() && !places.json) {
-      return Finish({}, /*has_written=*/true, [&](Console& out) { out.Lines(commands); });
+      return Finish({}, /*has_written=*/true, [&](Console& out) {
+        out.Lines(commands);
+        if (without_command == 0) return;
+        Console(STDERR_FILENO)
+            .Line(fmt::format("warning: {} a zero byte, which etcdctl cannot take; use another "
+                              "client with the saved value",
+                              Plural(without_command, "# key has", "# keys have")));
+      });
     }
     report::TextLines lines =
         versions.empty()

@@ -70,7 +70,7 @@ struct DiagnoseCommand {
         is_named() ? std::vector{DiagnoseNamed(typed)} : DiagnoseAll(typed);
     const DiagnosedEtcd& worst = all.front().members.front();
     const int code = Finish(worst.status, /*has_written=*/false, [&](Console& out) {
-      if (places.json) return out.Line(JsonText(JsonOf(all)));
+      if (places.json) return out.Document(JsonText(JsonOf(all)));
       for (const DiagnosedCluster& cluster : all) {
         if (&cluster != &all.front()) out.Line("");
         if (all.size() > 1) out.Line(DirectoriesLine(cluster.local));
@@ -95,7 +95,7 @@ struct DiagnoseCommand {
                                        kToStop);
     const Status status = confirmed ? Status() : Fail(confirmed.error());
     return Finish(status, /*has_written=*/false, [&](Console& out) {
-      if (places.json) return out.Line(JsonText(report::FrameJson("diagnose", status)));
+      if (places.json) return out.Document(JsonText(report::FrameJson("diagnose", status)));
       if (confirmed) out.Line(*confirmed);
     });
   }

@@ -22,7 +22,7 @@ struct DisksCommand {
         if (disks) {
           for (const auto& disk : *disks) document["disks"].push_back(report::ToJson(disk));
         }
-        return out.Line(JsonText(document));
+        return out.Document(JsonText(document));
       }
       if (!disks) return;
       out.Lines(report::DescribeDisks(*disks));

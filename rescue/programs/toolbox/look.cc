@@ -9,11 +9,11 @@
 #include "rescue/etcd/backup/save.h"
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/live/local/directories.h"
+#include "rescue/programs/toolbox/print_keys.h"
 #include "rescue/repair/datadir/changing_files.h"
 #include "rescue/repair/observe/member_data.h"
 #include "rescue/repair/report/disk.h"
 #include "rescue/repair/session/open_file.h"
-#include "rescue/programs/toolbox/print_keys.h"
 
 namespace rescue::cli {
 namespace {
@@ -90,7 +90,7 @@ int ShowFound(const PlaceWords& words, const char* name, bool has_written,
     }
     if (!found.document.empty()) document[name] = found.document;
     if (found.keys) return PrintKeysInDocument(*found.keys, document, out);
-    out.Line(JsonText(document));
+    out.Document(JsonText(document));
   });
 }
 

@@ -182,7 +182,7 @@ struct NextCommand {
         nlohmann::json document = JsonOfProgress(all);
         if (const auto& disk = looking.outcomes.front().disk)
           document["disks"].push_back(report::ToJson(disk->found));
-        return out.Line(JsonText(document));
+        return out.Document(JsonText(document));
       }
       for (const Progress& progress : all) {
         if (&progress != &all.front()) out.Line("");

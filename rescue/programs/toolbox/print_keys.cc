@@ -24,7 +24,8 @@ void PrintKeys(const etcd::KeyListing& listing, Console& out) {
   out.Raw(pending);
 }
 
-void PrintKeysInDocument(const etcd::KeyListing& listing, const nlohmann::json& document, Console& out) {
+void PrintKeysInDocument(const etcd::KeyListing& listing, const nlohmann::json& document,
+                         Console& out) {
   // No JSON string has a line break, so this can only be the list itself.
   constexpr std::string_view kListStart = "\n    \"keys\": [";
   const std::string frame = JsonText(document);

@@ -10,6 +10,7 @@ namespace rescue::cli {
 
 void PrintKeys(const etcd::KeyListing& listing, Console& out);
 // The keys go into the empty list "keys" of one of the document's objects.
-void PrintKeysInDocument(const etcd::KeyListing& listing, const nlohmann::json& document, Console& out);
+void PrintKeysInDocument(const etcd::KeyListing& listing, const nlohmann::json& document,
+                         Console& out);
 
 }  // namespace rescue::cli

@@ -166,7 +166,7 @@ int RejoinCommand::Run(const Typed& typed) const {
   const Status status = [&]() -> Status {
     ASSIGN_OR_RETURN(SecretBytes password, ReadEtcdPassword(request.user, password_file));
     RETURN_IF_ERROR(rejoin.Prepare(std::move(password)));
-    out.Lines(report::ToText(rejoin::DescribePlan(outcome, verbose), out.emphasis()));
+    out.Answer(rejoin::DescribePlan(outcome, verbose));
     if (dry_run) return {};
     RETURN_IF_ERROR(Confirm(outcome));
     return rejoin.Execute({.accepts_loss = accept_loss, .was_prompted = !yes},
@@ -192,9 +192,9 @@ int RejoinCommand::Run(const Typed& typed) const {
   }
   const auto print_result = [&](Console& console) {
     if (json) {
-      console.Line(JsonText(rejoin::ToJson(outcome, status)));
+      console.Document(JsonText(rejoin::ToJson(outcome, status)));
     } else if (status) {
-      console.Lines(report::ToText(last, console.emphasis()));
+      console.Answer(last);
     }
   };
   if (json) last.clear();

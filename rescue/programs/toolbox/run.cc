@@ -96,8 +96,9 @@ struct RunCommand {
     const auto job = ReadAndCheck(jobs);
     if (words.json) {
       const Status status = job ? Status() : Fail(job.error());
-      return Finish(status, /*has_written=*/false,
-                    [&](Console& out) { out.Line(JsonText(report::FrameJson("run", status))); });
+      return Finish(status, /*has_written=*/false, [&](Console& out) {
+        out.Document(JsonText(report::FrameJson("run", status)));
+      });
     }
     if (!job) return Finish(Fail(job.error()));
     Console(STDOUT_FILENO).Line(DescribeJob(*job));

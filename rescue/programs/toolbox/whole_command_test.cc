@@ -6,6 +6,7 @@
 #include <fstream>
 
 #include "rescue/common/base/text_encoding.h"
+#include "rescue/live/local/this_node.h"
 #include "rescue/programs/toolbox/run_program_testing.h"
 
 namespace rescue::cli {
@@ -52,6 +53,27 @@ TEST_CASE("OneCommandHasTheOptionsForAllRefusals") {
     CHECK(compat::Contains(command, word));
   }
   CHECK(RunProgram(command).status == 0);
+}
+
+TEST_CASE("TheSearchForOptionsDoesNotInspectTheDataAgain") {
+  const Unpacked unpacked;
+  CorruptLastRecord(unpacked);
+  session::Request request;
+  request.command = session::Command::kPlan;
+  request.live = live::ThisNode();
+  request.data_directory = unpacked.data();
+  request.kept_findings = std::make_shared<session::KeptFindings>();
+  session::Observer silent;
+  session::Outcome outcome;
+  const Status refused = session::Run(request, silent, outcome);
+  REQUIRE_FALSE(refused);
+  REQUIRE(request.kept_findings->size() == 1);
+  auto marked = std::make_shared<etcd::Findings>(*outcome.findings);
+  marked->notes = {"from the first inspection"};
+  request.kept_findings->begin()->second = marked;
+  const auto commands = FindWholeCommands(request, outcome, refused.error());
+  REQUIRE(commands.size() == 1);
+  CHECK(commands.front().planned->findings->notes == marked->notes);
 }
 
 TEST_CASE("OptionsThatConflictWithTheStrategyAreLeftOut") {

@@ -5,7 +5,7 @@ namespace rescue::datadir {
 std::vector<CommandOption> OptionsOf(const ClusterAccess& access) {
   std::vector<CommandOption> options;
   const auto add = [&](const char* name, const std::string& value) {
-    if (!value.empty()) options.push_back({name, value, /*is_typed=*/true});
+    if (!value.empty()) options.push_back({name, value});
   };
   add("--endpoints=", fmt::format("{}", fmt::join(access.endpoints, ",")));
   add("--cacert=", access.tls.cacert);

@@ -91,9 +91,9 @@ Result<node::Layout> FindLayout(const FileView& volume, const std::string& data_
   std::set<const node::NodeKind*> kinds;
   std::set<std::uint64_t> clusters;
   for (const node::Layout& one : all) {
-    const auto ids = raftlog::ReadMetadata(volume, JoinPath(one.data_directory, etcd::kLogDirectory));
-    if (!ids || !kinds.insert(one.host.kind).second ||
-        !clusters.insert(ids->cluster_id).second) {
+    const auto ids =
+        raftlog::ReadMetadata(volume, JoinPath(one.data_directory, etcd::kLogDirectory));
+    if (!ids || !kinds.insert(one.host.kind).second || !clusters.insert(ids->cluster_id).second) {
       return found;
     }
   }
@@ -339,10 +339,10 @@ Result<Target> OpenDirectory(const std::string& data_directory,
   target.name = data_directory;
   target.argument = ShellWord(data_directory);
   if (!log_directory.empty()) {
-    target.options.push_back({"--wal-dir", log_directory, /*is_typed=*/true});
+    target.options.push_back({"--wal-dir", log_directory});
   }
   if (!journal_directory.empty()) {
-    target.options.push_back({"--journal", journal_directory, /*is_typed=*/true});
+    target.options.push_back({"--journal", journal_directory});
   }
   return target;
 }

@@ -65,7 +65,8 @@ Result<UniqueFd> LockBackend(const RealFileSystem& files, std::string_view path,
                              const node::Node& host = {});
 
 struct Target {
-  std::string name;  // a path, or a disk's
+  std::string name;        // a path, or a disk's
+  std::string attachment;  // of a disk, as disk::IdentifyAttachment returns it
   // Rooted at the data directory, with the log at member/wal wherever it lies.
   std::unique_ptr<FileSystem> data;
   DataPlaces places;  // what stands behind `data`

@@ -103,7 +103,7 @@ Status RefuseRenamedSegments(const Target& target, const etcd::Findings& finding
                      etcd::kLogDirectory);
   // On a disk, the operator runs the commands inside that directory.
   const auto path = [&](const std::string& name) {
-    return ShellWord(JoinPath(on_disk ? "." : directory, Printable(name, 4 * name.size())));
+    return ShellWord(JoinPath(on_disk ? "." : directory, name));
   };
   std::vector<std::string> names;
   std::vector<std::string> commands;

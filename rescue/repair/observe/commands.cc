@@ -32,7 +32,7 @@ StepCommand RejoinCommand(const datadir::Target& target, const raftlog::Member& 
   const bool is_name_known =
       self.id != 0 || (target.manifest() != nullptr && !target.manifest()->name.empty());
   if (!is_name_known && !self.name.empty()) {
-    options.push_back({"--name=", Printable(self.name, 100)});
+    options.push_back({"--name=", self.name});
   }
   std::ranges::copy(datadir::OptionsOf(target.access), std::back_inserter(options));
   if (needs_login) options.push_back({"--user", std::string(datadir::kRootUser)});

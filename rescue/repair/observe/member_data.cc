@@ -128,9 +128,10 @@ bool IsEmpty(const etcd::Findings& findings) {
 
 }  // namespace
 
-MemberData InspectUntilSettled(const datadir::Target& target, bool check_database, const etcd::Findings* earlier) {
+MemberData InspectUntilSettled(const datadir::Target& target, bool check_database,
+                               const etcd::Findings* earlier) {
   etcd::InspectOptions options;
- options.earlier = earlier;
+  options.earlier = earlier;
   options.check_backend = check_database;
   options.recover = check_database;
   options.node = datadir::EtcdOfNode(target);
@@ -157,7 +158,7 @@ MemberData InspectUntilSettled(const datadir::Target& target, bool check_databas
   // A corrupt record stays where it is, unlike one that was being written.
   if (!data.is_settled && data.findings && data.findings->log && wal_ends.size() > 1) {
     data.findings->log->end.kind = raftlog::LogEndKind::kClean;
- data.findings->version.reset();
+    data.findings->version.reset();
   }
   return data;
 }

@@ -16,7 +16,8 @@ struct MemberData {
 };
 
 // Inspects the directory up to a few times, until it has not changed meanwhile or shows no damage.
-MemberData InspectUntilSettled(const datadir::Target& target, bool check_database, const etcd::Findings* earlier = nullptr);
+MemberData InspectUntilSettled(const datadir::Target& target, bool check_database,
+                               const etcd::Findings* earlier = nullptr);
 MemberData ReadMemberData(const datadir::Target& target, bool is_running, bool check_database);
 
 // Translates findings. Unless `is_settled`, only a corrupt WAL record is taken from them.

@@ -193,12 +193,12 @@ causes::Access CheckAccess(const datadir::Target& target, const NodeView& node) 
     access.missing_wal = FindMissingWal(target, node.view());
     if (layout.user) access.closed_parent = FindClosedParent(target, *layout.user);
     access.without_etcd = layout.without_etcd;
-    access.unmounted = Printable(layout.covered_by);
+    access.unmounted = layout.covered_by;
     if (!layout.instead.empty()) access.other_directory = "/" + layout.instead;
     const node::Manifest* const etcd = target.manifest();
     if (etcd != nullptr && !etcd->image.empty() && !etcd->data_dir.empty() &&
         !node::HostPath(*etcd, etcd->data_dir)) {
-      access.no_volume = Printable(etcd->data_dir, 200);
+      access.no_volume = etcd->data_dir;
     }
   }
   if (!target.data) return access;

@@ -1,7 +1,8 @@
 #include "rescue/repair/observe/observe.h"
 
-#include <thread>
+#include <future>
 
+#include "rescue/common/base/activity.h"
 #include "rescue/etcd/inspect/read_keys.h"
 #include "rescue/repair/datadir/changing_files.h"
 #include "rescue/repair/datadir/rescue_records.h"
@@ -208,12 +209,13 @@ class Observer {
 }  // namespace
 
 Observed Observe(const datadir::Target& target, const Options& options, LiveSource& live) {
+  const Activity activity("examining the node and its peers");
   Observer observer(target, options, live);
   if (options.before_reading) {
-    std::thread([&] {
+    std::async(std::launch::async, [&] {
       options.before_reading();
       observer.ReadData();
-    }).join();
+    }).get();
   } else {
     observer.ReadData();
   }

@@ -140,7 +140,7 @@ class CopyReader {
     // rejoin and apply --from have compared the data before they replaced it.
     copy.is_given_up = aside.origin != Origin::kByHand;
     if (copy.is_given_up && serves_) return;
-    const std::string label = Printable(aside.path, 200);
+    const std::string label = aside.path;
     const auto data = datadir::OpenSetAside(target_, aside);
     if (serves_ && (!data || IsAbandoned(**data))) return;
     copy.data = data ? Read(**data, label) : etcd::UnreadableCopy(label, data.error().message);
@@ -172,7 +172,7 @@ class CopyReader {
   }
 
   void AddNeighbor(const std::string& directory) {
-    const std::string label = Printable(directory, 200);
+    const std::string label = directory;
     const auto data = target_.volume != nullptr ? target_.volume->OpenAsRoot(directory)
                                                 : RealFileSystem::OpenRoot(directory);
     if (data && !(*data)->Stat("member")) return;

@@ -363,8 +363,8 @@ std::vector<std::string> ToText(const std::vector<AnswerLine>& answer, Emphasis 
     const bool strong = emphasis != Emphasis::kNone && part.weight != AnswerLine::Weight::kUsual;
     const bool red =
         strong && emphasis == Emphasis::kColour && part.weight == AnswerLine::Weight::kBad;
-    for (const auto& text : part.to_type ? std::vector{part.text.text()}
-                                         : Wrapped(part.text.text(), kWidth - column)) {
+    const std::string shown = Escaped(part.text.text());
+    for (const auto& text : part.to_type ? std::vector{shown} : Wrapped(shown, kWidth - column)) {
       lines.push_back(fmt::format("{:<{}}{}{}{}", std::exchange(label, ""), column,
                                   red      ? "\x1b[1;31m"
                                   : strong ? "\x1b[1m"

@@ -18,14 +18,13 @@ std::string DescribeQuota(const etcd::CompactionSummary& compaction) {
 }
 
 Steps HowToDelete(const Outcome& outcome, const etcd::PrefixUsage& largest) {
-  const std::string prefix = Printable(largest.prefix, 4 * largest.prefix.size());
+  const std::string prefix = Escaped(largest.prefix);
   const Step heading =
       Heading(fmt::format("or, if you do not need the {} ({}) under the largest prefix, delete {} "
                           "once etcd is running, and compact again",
                           Plural(largest.keys, "# key", "# keys"), FormatSize(largest.live_bytes),
                           Plural(largest.keys, "it", "them")));
-  // Such a prefix cannot be typed as it is shown.
-  if (prefix != largest.prefix) return {heading, {.sentence = "the prefix is " + prefix}};
+  if (!CanBeArgument(largest.prefix)) return {heading, {.sentence = "the prefix is " + prefix}};
   const node::Manifest* const manifest =
       outcome.node && outcome.node->layout.etcd ? &*outcome.node->layout.etcd : nullptr;
   const node::Node& host = outcome.host;
@@ -41,7 +40,7 @@ Steps HowToDelete(const Outcome& outcome, const etcd::PrefixUsage& largest) {
   return {
       heading,
       {.command = fmt::format("{} {}del --prefix {}{}", client, lacks_user ? "--user root " : "",
-                              prefix.starts_with('-') ? "-- " : "", ShellWord(prefix)),
+                              prefix.starts_with('-') ? "-- " : "", ShellWord(largest.prefix)),
        .place = StepPlace::Here()}};
 }
 

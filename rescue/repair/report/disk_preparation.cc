@@ -133,7 +133,7 @@ std::vector<AnswerLine> PreparationDetails(const DiskPreparation& preparation) {
     }
   }
   for (const auto& [path, bytes] : preparation.deleted) {
-    Row(lines, "deleted", "/{} ({})", Printable(path, 4 * path.size()), FormatSize(bytes));
+    Row(lines, "deleted", "/{} ({})", Escaped(path), FormatSize(bytes));
   }
   if (preparation.initialized_bytes > 0) {
     Row(lines, "initialized", "the last {} of the volume",

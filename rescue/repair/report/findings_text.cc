@@ -1,5 +1,6 @@
 #include "rescue/repair/report/findings_text.h"
 
+#include "rescue/common/base/text_encoding.h"
 #include "rescue/repair/report/lines.h"
 
 namespace rescue::report {
@@ -7,12 +8,12 @@ namespace {
 
 // Cut to `width` characters; a name from a disk may hold anything.
 std::string Cell(std::string_view text, std::size_t width) {
-  std::string cell = Printable(text, 200);
-  if (cell.size() > width) {
-    cell.resize(width - 1);
-    cell += '~';
-  }
-  return cell;
+  const std::string cell = Printable(text, 200);
+  std::string_view rest = cell;
+  for (std::size_t i = 1; i < width && !rest.empty(); ++i) (void)TakeCharacter(rest);
+  const std::size_t kept = cell.size() - rest.size();
+  if (!rest.empty()) (void)TakeCharacter(rest);
+  return rest.empty() ? cell : cell.substr(0, kept) + '~';
 }
 
 constexpr std::size_t kNameWidth = 10;
@@ -158,12 +159,14 @@ TextLines ToText(const etcd::SnapshotStatus& status) {
 
 void ForEachLine(const etcd::KeyListing& range, const std::function<void(std::string_view)>& line) {
   if (!range.keys.empty()) {
-    line(fmt::format("{:>9} {:>9} {:>7} {:>8} {:<5} {}", "mod", "create", "version", "bytes", "lease", "key"));
+    line(fmt::format("{:>9} {:>9} {:>7} {:>8} {:<5} {}", "mod", "create", "version", "bytes",
+                     "lease", "key"));
   }
   for (std::size_t i = 0; i < range.keys.size(); ++i) {
     const etcd::ListedKey& key = range.keys[i];
-    line(fmt::format("{:>9} {:>9} {:>7} {:>8} {:<5} {}", key.mod_revision, key.create_revision, key.version,
-        key.value_size, key.lease == 0 ? "-" : "yes", Escaped(AsText(key.key))));
+    line(fmt::format("{:>9} {:>9} {:>7} {:>8} {:<5} {}", key.mod_revision, key.create_revision,
+                     key.version, key.value_size, key.lease == 0 ? "-" : "yes",
+                     Escaped(AsText(key.key))));
     if (!range.values.empty()) line(fmt::format("{:>9} {}", "=", Escaped(AsText(range.values[i]))));
   }
   const std::string count = range.keys.size() == range.matching
@@ -171,16 +174,15 @@ void ForEachLine(const etcd::KeyListing& range, const std::function<void(std::st
                                 : fmt::format("the first {} of {}", range.keys.size(),
                                               Plural(range.matching, "# key", "# keys"));
   line(fmt::format("{} at revision {}; the history covers revisions {} to {}", count,
-                              range.revision, std::max<std::uint64_t>(range.compact_revision, 1),
-                              range.latest_revision));
+                   range.revision, std::max<std::uint64_t>(range.compact_revision, 1),
+                   range.latest_revision));
 }
 
 TextLines ToText(const etcd::Usage& usage) {
   constexpr std::string_view kColumns = "{:>9} {:>10} {:>10} {:>10}  {}";
   TextLines lines = {fmt::format(kColumns, "keys", "bytes", "live", "history", "prefix")};
   for (const etcd::PrefixUsage& row : usage.prefixes) {
-    std::string name =
-        row.prefix.empty() ? row.Label() : Printable(row.prefix, 4 * row.prefix.size());
+    std::string name = row.prefix.empty() ? row.Label() : Escaped(row.prefix);
     if (!row.resource.empty() && !row.prefix.ends_with("/" + row.resource + "/")) {
       name += fmt::format(" ({})", row.Label());
     }

@@ -6,9 +6,9 @@
 #include "rescue/etcd/inspect/compare_members.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/inspect/membership.h"
+#include "rescue/etcd/mvcc/key_listing.h"
 #include "rescue/etcd/mvcc/keyspace.h"
 #include "rescue/etcd/mvcc/usage.h"
-#include "rescue/etcd/mvcc/key_listing.h"
 
 namespace rescue::report {
 

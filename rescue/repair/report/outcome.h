@@ -6,6 +6,7 @@
 #include "rescue/advice/node/facts.h"
 #include "rescue/advice/node/local_members.h"
 #include "rescue/common/base/base.h"
+#include "rescue/common/edit/edited_view.h"
 #include "rescue/common/edit/executor.h"
 #include "rescue/etcd/backup/restore_builder.h"
 #include "rescue/etcd/inspect/compare_members.h"
@@ -137,6 +138,7 @@ struct Rehearsed : Planned {
 struct Applied : Rehearsed {
   std::optional<edit::ApplyOutcome> applied;
   std::optional<backup::Built> built;
+  edit::FileVersions written;  // for the verification
 };
 
 // `verdict` and `journals` now describe the data as it was written.

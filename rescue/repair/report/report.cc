@@ -209,7 +209,7 @@ void DescribePlan(const Outcome& outcome, std::vector<AnswerLine>& lines) {
   List(lines, "lost", plan.lost_details);
   for (const etcd::Harm harm : etcd::kHarms) {
     for (const auto& [key, its_harm] : plan.affected_keys.names) {
-      if (its_harm == harm) Row(lines, "key", "{}: {}", Name(harm), Printable(key, 4 * key.size()));
+      if (its_harm == harm) Row(lines, "key", "{}: {}", Name(harm), Escaped(key));
     }
   }
   List(lines, "warning", plan.warnings);
@@ -409,7 +409,7 @@ std::vector<std::string> ToText(const Outcome& outcome) {
 }
 
 std::vector<std::string> ToText(const Error& error) {
-  std::vector<std::string> lines = {"error: " + error.message};
+  std::vector<std::string> lines = {"error: " + Escaped(error.message)};
   if (!error.hint.empty()) lines.push_back("  what next: " + error.hint);
   return lines;
 }

@@ -1,8 +1,8 @@
 #include "rescue/repair/session/context.h"
 
+#include "rescue/common/base/activity.h"
 #include "rescue/common/base/signals_wait.h"
 #include "rescue/repair/datadir/node_etcd.h"
-#include "rescue/common/base/activity.h"
 
 namespace rescue::session {
 namespace {
@@ -46,8 +46,9 @@ std::string NameForFindings(const datadir::Target& target) {
 Status Context::Do(Stage stage, const std::function<Result<std::string>()>& work) const {
   StageScope scope(stage, observer, outcome_.stages);
   auto text = [&] {
- const Activity activity(report::Name(stage));
- return work(); }();
+    const Activity activity(report::Name(stage));
+    return work();
+  }();
   scope.End(text.has_value(), text ? *text : text.error().message);
   if (!text) return Fail(std::move(text).error());
   return {};
@@ -88,23 +89,24 @@ const etcd::Findings* FindEarlierFindings(const Request& request, const datadir:
 
 void KeepFindings(const Request& request, const datadir::Target& target,
                   std::shared_ptr<const etcd::Findings> findings) {
-  if (request.kept_findings) (*request.kept_findings)[NameForFindings(target)] = std::move(findings);
+  if (request.kept_findings)
+    (*request.kept_findings)[NameForFindings(target)] = std::move(findings);
 }
 
-Result<etcd::Findings> InspectData(const Context& context, const datadir::Target& target,
-                                   bool check_backend, Stage stage, const etcd::Findings* earlier,
-                                   const bolt::CheckReport* checked) {
+etcd::InspectOptions InspectOptionsFor(const Context& context, const datadir::Target& target,
+                                       Stage stage, const etcd::Findings* earlier) {
   etcd::InspectOptions options;
   options.earlier = earlier;
-  options.checked = checked;
+  options.keeps_pages = target.volume != nullptr && NeedsPlan(context.request.command);
   options.partial = context.request.command == Command::kInspect;
-  options.check_backend = check_backend;
+  options.check_backend = !context.request.quick;
   options.recover = true;
   options.node = datadir::EtcdOfNode(target);
-  options.progress = [&](std::uint64_t done, std::uint64_t total) {
-    context.observer.Progress(stage, done, total);
+  options.progress = [&observer = context.observer, stage](std::uint64_t done,
+                                                           std::uint64_t total) {
+    observer.Progress(stage, done, total);
   };
-  return etcd::Inspect(*target.data, options);
+  return options;
 }
 
 Result<std::vector<edit::JournalInfo>> ListJournals(const datadir::Target& target) {

@@ -67,10 +67,8 @@ const etcd::Findings* FindEarlierFindings(const Request& request, const datadir:
 void KeepFindings(const Request& request, const datadir::Target& target,
                   std::shared_ptr<const etcd::Findings> findings);
 
-// `earlier` and `checked` are those of etcd::InspectOptions.
-Result<etcd::Findings> InspectData(const Context& context, const datadir::Target& target,
-                                   bool check_backend, Stage stage, const etcd::Findings* earlier,
-                                   const bolt::CheckReport* checked = nullptr);
+etcd::InspectOptions InspectOptionsFor(const Context& context, const datadir::Target& target,
+                                       Stage stage, const etcd::Findings* earlier);
 Result<std::vector<edit::JournalInfo>> ListJournals(const datadir::Target& target);
 
 }  // namespace rescue::session

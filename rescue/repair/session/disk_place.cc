@@ -1,6 +1,7 @@
 // A state disk: its header checked, its key found once, and its file system open on a view in
 // memory until something is written.
 #include "rescue/advice/node/layout.h"
+#include "rescue/common/base/activity.h"
 #include "rescue/common/base/linked_files.h"
 #include "rescue/repair/report/disk.h"
 #include "rescue/repair/session/attached_disks.h"
@@ -8,9 +9,8 @@
 #include "rescue/repair/session/node_root.h"
 #include "rescue/repair/session/place.h"
 #include "rescue/repair/session/unlock.h"
-#include "rescue/unlock/disk/tree.h"
-#include "rescue/common/base/activity.h"
 #include "rescue/unlock/disk/attachment.h"
+#include "rescue/unlock/disk/tree.h"
 
 namespace rescue::session {
 namespace {

@@ -238,8 +238,9 @@ Status FromItself::PlanAgain(const Context& context, Place& place, Rehearsed& re
   const auto& check = result.findings->check;
   const bool is_known =
       check && check->clean() && check->unreadable_count == 0 && result.findings->amends.empty();
-  ASSIGN_OR_RETURN(const auto findings, InspectData(context, target, !context.request.quick,
-                                                    Stage::kApply, result.findings.get(), is_known ? &*check : nullptr));
+  auto inspection = InspectOptionsFor(context, target, Stage::kApply, result.findings.get());
+  if (is_known) inspection.checked = &*check;
+  ASSIGN_OR_RETURN(const auto findings, etcd::Inspect(*target.data, inspection));
   std::optional<etcd::Plan> finish;
   RETURN_IF_ERROR(datadir::RefuseUnfinished(target, &finish));
   ASSIGN_OR_RETURN(auto plan, finish ? Result<etcd::Plan>(*std::move(finish))
@@ -263,6 +264,8 @@ Result<std::string> FromItself::Apply(const Context& /*context*/, const Place& p
   if (plan.compacts_database()) {
     builder = &locked.emplace(*builder, *target.places.directory, "db", new_database_lock_);
   }
+  // On a running node, etcd may write to the files too.
+  if (target.volume != nullptr) result.written = edit::PredictVersions(*target.data, plan.edits);
   ASSIGN_OR_RETURN(
       result.applied,
       edit::Apply(*target.data, *target.journal.files, target.journal.directory, plan.edits,
@@ -277,8 +280,9 @@ std::unique_ptr<Change> FromSurvivor() { return std::make_unique<FromItself>(); 
 Result<std::string> InspectMember(const Context& context, const datadir::Target& target,
                                   Inspected& result) {
   ASSIGN_OR_RETURN(result.journals, ListJournals(target));
-  const bool all = !context.request.quick;
-  ASSIGN_OR_RETURN(etcd::Findings found, InspectData(context, target, all, Stage::kInspect, FindEarlierFindings(context.request, target)));
+  const auto inspection = InspectOptionsFor(context, target, Stage::kInspect,
+                                            FindEarlierFindings(context.request, target));
+  ASSIGN_OR_RETURN(etcd::Findings found, etcd::Inspect(*target.data, inspection));
   result.findings = std::make_shared<const etcd::Findings>(std::move(found));
   KeepFindings(context.request, target, result.findings);
   const etcd::Findings& findings = *result.findings;

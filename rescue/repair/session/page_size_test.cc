@@ -4,7 +4,7 @@
 #include <catch2/generators/catch_generators_range.hpp>
 #include <ctime>
 
-#include "rescue/etcd/mvcc/keyspace.h"
+#include "rescue/etcd/mvcc/key_listing.h"
 #include "rescue/repair/session/pipeline.h"
 #include "rescue/repair/session/reshaped_backend_testing.h"
 #include "rescue/repair/session/survivor_damage_testing.h"
@@ -31,7 +31,7 @@ void Reshape(FileSystem& data, std::uint64_t page_size, std::uint64_t at = 0) {
   REQUIRE(data.WriteAt(etcd::kBackendPath, first * page_size, bytes.subspan(2 * page_size)));
 }
 
-std::vector<etcd::ListedKey> KeysOf(const FileView& data) {
+std::deque<etcd::ListedKey> KeysOf(const FileView& data) {
   const auto file = data.Open(etcd::kBackendPath).value();
   const auto database = bolt::Database::Open(*file).value();
   etcd::RangeRequest all;

@@ -20,7 +20,7 @@ Status RemoveRehearsal(FileSystem& files, const std::string& directory) {
 
 // Applies, verifies and undoes the edits on the overlay, so that the disk only gets what has worked.
 Status TryOnOverlay(const Instance& instance, const Planned& planned) {
- const edit::EditList& edits = planned.plan->edits;
+  const edit::EditList& edits = planned.plan->edits;
   const datadir::Target& target = instance.target();
   // A journal directory that the operator has named is not on the overlay, which may have no room
   // for a journal. The rehearsal then uses a directory beside the named one.
@@ -30,8 +30,9 @@ Status TryOnOverlay(const Instance& instance, const Planned& planned) {
                                   : real.directory + ".rehearsal";
   RETURN_IF_ERROR(RemoveRehearsal(*real.files, scratch));
   const auto rehearse = [&]() -> Status {
+    const edit::FileVersions written = edit::PredictVersions(*target.data, edits);
     RETURN_IF_ERROR(edit::Apply(*target.data, *real.files, scratch, edits, "rehearsal"));
-    RETURN_IF_ERROR(SimulateStart(instance, planned, /*check_backend=*/false));
+    RETURN_IF_ERROR(SimulateStart(instance, planned, written, /*check_backend=*/false));
     RETURN_IF_ERROR(edit::Undo(*target.data, *real.files, scratch));
     return {};
   };

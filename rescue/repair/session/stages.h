@@ -42,6 +42,7 @@ Status KeepReport(const Instance& instance, Verified verified);
 // Verify for data that this run has not written.
 Status VerifyAsItIs(const Instance& instance);
 // The check of Verify, without a stage of its own.
-Result<etcd::BootVerdict> SimulateStart(const Instance& instance, const Inspected& before, bool check_backend);
+Result<etcd::BootVerdict> SimulateStart(const Instance& instance, const Inspected& before,
+                                        const edit::FileVersions& written, bool check_backend);
 
 }  // namespace rescue::session

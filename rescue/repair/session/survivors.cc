@@ -5,9 +5,9 @@
 #include "rescue/common/edit/overlay.h"
 #include "rescue/etcd/bolt/database.h"
 #include "rescue/etcd/inspect/read_keys.h"
+#include "rescue/repair/datadir/node_etcd.h"
 #include "rescue/repair/observe/repair.h"
 #include "rescue/repair/session/context.h"
-#include "rescue/repair/datadir/node_etcd.h"
 
 namespace rescue::session {
 namespace {
@@ -62,7 +62,8 @@ Result<etcd::Comparison> CompareOpen(std::vector<OpenSurvivor>& open) {
   const auto common = etcd::FindCommonRevision(summaries);
   // The hash of a compacted database needs a table of its keys, and large tables are made one at
   // a time. That takes a pass of its own.
-  const bool hashes_first = common && common->compact_revision != 0 && std::ranges::any_of(open, MayHaveManyKeys);
+  const bool hashes_first =
+      common && common->compact_revision != 0 && std::ranges::any_of(open, MayHaveManyKeys);
   for (std::size_t i = 0; hashes_first && i < open.size(); ++i) {
     RETURN_IF_ERROR(AddHashToCopy(open[i], *common, summaries[i]));
   }

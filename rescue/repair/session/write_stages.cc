@@ -13,7 +13,7 @@ Status ReadBack(const Instance& instance, bool check_backend, Verified& result) 
     Result<etcd::BootVerdict> verdict;
     // An etcd in a crash loop may already be running on the new files.
     (void)datadir::ReadConsistently(instance.target(), [&] {
-      verdict = SimulateStart(instance, result, check_backend);
+      verdict = SimulateStart(instance, result, result.written, check_backend);
       return verdict || !instance.place.HasEtcdStarted();
     });
     ASSIGN_OR_RETURN(result.verdict, std::move(verdict));
@@ -104,8 +104,15 @@ Status VerifyAsItIs(const Instance& instance) {
   return {};
 }
 
-Result<etcd::BootVerdict> SimulateStart(const Instance& instance, const Inspected& before, bool check_backend) {
-  auto findings = InspectData(instance.context, instance.target(), check_backend, Stage::kVerify, before.findings.get());
+Result<etcd::BootVerdict> SimulateStart(const Instance& instance, const Inspected& before,
+                                        const edit::FileVersions& written, bool check_backend) {
+  const FileView& data = *instance.target().data;
+  auto inspection =
+      InspectOptionsFor(instance.context, instance.target(), Stage::kVerify, before.findings.get());
+  inspection.check_backend = check_backend;
+  // The page check after a repair reads the whole database, not only the edited pages.
+  auto findings = check_backend ? etcd::Inspect(data, inspection)
+                                : etcd::Inspect(edit::EditedView(data, written), inspection);
   if (findings) return etcd::Verify(*findings);
   findings.error().kind = ErrorKind::kVerificationFailed;
   return Fail(std::move(findings).error());

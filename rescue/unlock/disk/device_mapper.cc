@@ -209,15 +209,17 @@ Result<std::vector<ViewPart>> MakeViewParts(std::uint64_t size, std::uint64_t se
   return parts;
 }
 
-Result<std::string> CreateView(const std::string& name, dev_t origin, std::span<const ViewPart> parts) {
+Result<std::string> CreateView(const std::string& name, dev_t origin,
+                               std::span<const ViewPart> parts) {
   // The kernel opens the origin read-only; N: the store is not kept over a removal. A snapshot target
   // passes on the sector numbers of the whole mapping, so each line shows its own part of the origin.
   std::vector<MappingLine> table;
   std::uint64_t start = 0;
   for (const ViewPart& part : parts) {
-    table.push_back({start / kSector, part.size / kSector, "snapshot",
-                     fmt::format("{} {} N {}", host::DeviceWord(origin),
-                                 host::DeviceWord(part.store.device()), part.chunk_size / kSector)});
+    table.push_back(
+        {start / kSector, part.size / kSector, "snapshot",
+         fmt::format("{} {} N {}", host::DeviceWord(origin), host::DeviceWord(part.store.device()),
+                     part.chunk_size / kSector)});
     start += part.size;
   }
   return CreateMapping(name, table);

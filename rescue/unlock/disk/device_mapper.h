@@ -55,7 +55,8 @@ struct ViewPart {
 // pieces, and get large chunks. Errors: kRefused "not-enough-memory", "no-loop-device".
 Result<std::vector<ViewPart>> MakeViewParts(std::uint64_t size, std::uint64_t sequential_bytes);
 // Maps the view of `origin`; gives its path. Errors: kOther "device-mapper".
-Result<std::string> CreateView(const std::string& name, dev_t origin, std::span<const ViewPart> parts);
+Result<std::string> CreateView(const std::string& name, dev_t origin,
+                               std::span<const ViewPart> parts);
 // Bytes of its stores that are in use. Errors: kRefused "view-full".
 Result<std::uint64_t> UsageOf(const std::string& view);
 

@@ -2,9 +2,9 @@
 
 #include <fcntl.h>
 
+#include "rescue/common/base/real_file.h"
 #include "rescue/common/base/unique_fd.h"
 #include "rescue/unlock/disk/luks2.h"
-#include "rescue/common/base/real_file.h"
 
 namespace rescue::disk {
 namespace {

@@ -6,7 +6,7 @@ namespace rescue::disk {
 namespace {
 
 std::string NameOf(const LvmGroup& group, const std::string& volume) {
-  return ShellWord(fmt::format("{}/{}", Printable(group.name, 80), Printable(volume, 80)));
+  return ShellWord(fmt::format("{}/{}", group.name, volume));
 }
 
 // Both ways were tried with lvm2 2.03.16, on groups that were not active.
@@ -22,7 +22,7 @@ Error RefuseMerging(const LvmGroup& group, const LvmVolume& volume) {
            "vg.txt VG && vgchange -ay VG");  // lvremove refuses a thin one
   }
   FillIn(error.hint, "VG/SNAPSHOT", NameOf(group, volume.merges));
-  FillIn(error.hint, " VG", " " + ShellWord(Printable(group.name, 80)));
+  FillIn(error.hint, " VG", " " + ShellWord(group.name));
   return error;
 }
 

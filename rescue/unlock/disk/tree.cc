@@ -258,8 +258,7 @@ class Volumes {
       stretches.push_back(std::move(stretch));
     }
     const FoundDisk& first = below.empty() ? *group.first : below.front();
-    std::string path = fmt::format("{}:{}/{}", first.path, Printable(group.text.name, 80),
-                                   Printable(volume.name, 80));
+    std::string path = fmt::format("{}:{}/{}", first.path, group.text.name, volume.name);
     if (!word.empty()) below = {first};
     FoundDisk disk = OnTopOf(std::move(path), std::move(below));
     disk.uuids = {volume.id, group.text.id};

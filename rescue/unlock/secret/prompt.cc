@@ -8,6 +8,7 @@
 #include <cstdlib>
 #include <ranges>
 
+#include "rescue/common/base/activity.h"
 #include "rescue/common/base/signals_wait.h"
 #include "rescue/common/base/text_encoding.h"
 #include "rescue/common/base/unique_fd.h"
@@ -428,6 +429,7 @@ void ForgetInput(const std::vector<int>& terminals, std::chrono::milliseconds fi
 Result<SecretBytes> AskOnTerminals(const std::vector<std::string>& devices,
                                    std::string_view question, AnswerForm form,
                                    WhenEmpty when_empty) {
+  const Activity prompt(Activity::kPrompt);
   const auto terminals = SilenceThese(devices);
   if (terminals.empty()) return NoAnswer("no terminal is available", "no-terminal");
   const Question asking(/*brackets=*/true);
@@ -444,6 +446,7 @@ Result<SecretBytes> AskOnTerminals(const std::vector<std::string>& devices,
 }
 
 void AskKeyByKey(std::string_view question, const KeyHandler& handle) {
+  const Activity prompt(Activity::kPrompt);
   const auto terminals = SilenceThese({"/proc/self/fd/0"});
   if (terminals.empty()) return;
   const int terminal = terminals.front();

@@ -5,6 +5,7 @@
 
 #include <cstdlib>
 
+#include "rescue/common/base/activity.h"
 #include "rescue/common/base/text_encoding.h"
 #include "rescue/common/base/unique_fd.h"
 #include "rescue/unlock/secret/age.h"
@@ -138,6 +139,8 @@ Result<Secret> Obtain(const std::string& word, const SecretSources& sources) {
 }
 
 Result<SecretBytes> ReadSecretFd(int fd, const std::string& name, std::size_t limit) {
+  // The program that writes to a pipe may be asking for a password.
+  const Activity prompt(Activity::kPrompt);
   // One byte more than allowed, to see that there is too much.
   SecretBytes text(limit + 1);
   const ssize_t got = ReadFrom(fd, text.Reveal());

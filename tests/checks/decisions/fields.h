@@ -28,7 +28,7 @@ struct Fields;
 
 RESCUE_FIELDS(StepPlace, kind, name);
 RESCUE_FIELDS(Step, sentence, command, place, action, members, is_one_line, is_verbatim);
-RESCUE_FIELDS(CommandOption, name, value, is_typed);
+RESCUE_FIELDS(CommandOption, name, value);
 RESCUE_FIELDS(Error, kind, code, message, hint, retry, steps);
 RESCUE_FIELDS(raftlog::Member, id, name, peer_urls, client_urls, is_learner);
 
