@@ -16,6 +16,23 @@ constexpr std::uint64_t kStatBlock = 512;  // of st_blocks, stat(3type)
 
 TimeNs ToNanoseconds(const timespec& time) { return time.tv_sec * kNsPerSecond + time.tv_nsec; }
 
+// If the answer is no, the kernel begins to read the page.
+bool IsCached(int fd, std::uint64_t offset) {
+  std::byte byte{};
+  const iovec into{&byte, 1};
+  return ::preadv2(fd, &into, 1, static_cast<off_t>(offset), RWF_NOWAIT) == 1;
+}
+
+// The kernel cuts a hint off at the disk's largest request, which may be as small as one step. So
+// each step repeats the rest of the piece, of which the kernel skips what it has.
+void RequestPiece(int fd, const ByteRange& piece) {
+  constexpr std::uint64_t kStep = 256 * kKiB;
+  for (std::uint64_t at = piece.offset; at < piece.end(); at += kStep) {
+    (void)::posix_fadvise(fd, static_cast<off_t>(at), static_cast<off_t>(piece.end() - at),
+                          POSIX_FADV_WILLNEED);
+  }
+}
+
 class RealFile final : public ReadableFile {
  public:
   RealFile(UniqueFd fd, const struct stat& status, std::string name)
@@ -63,11 +80,8 @@ unsigned RealFile::CountReaders() const {
   constexpr unsigned kMostReaders = 4;
   if (size_ < kWorthThreads) return 1;
   for (std::uint64_t i = 0; i < kPlaces; ++i) {
-    std::byte byte{};
-    const iovec into{&byte, 1};
     // Not at the end: etcd lets its files grow ahead of what it writes.
-    const auto at = static_cast<off_t>(size_ / (kPlaces + 2) * (i + 1));
-    if (::preadv2(fd_.get(), &into, 1, at, RWF_NOWAIT) != 1) return 1;
+    if (!IsCached(fd_.get(), size_ / (kPlaces + 2) * (i + 1))) return 1;
   }
   return std::clamp(std::thread::hardware_concurrency(), 1U, kMostReaders);
 }
@@ -151,16 +165,22 @@ std::unique_ptr<ReadableFile> MakeRealFile(UniqueFd fd, const struct stat& statu
   return std::make_unique<RealFile>(std::move(fd), status, std::move(name));
 }
 
-// The kernel cuts a hint off at the disk's largest request, which may be as small as one step. So
-// each step repeats the rest of its piece, of which the kernel skips what it has.
+// A hint for cached pages costs as much as reading them, and a sample of uncached ones costs a
+// request. So samples replace the hints only after a series of hints has proved needless.
 void Prefetch(int fd, const ByteRange& range) {
-  constexpr std::uint64_t kStep = 256 * kKiB;
-  for (std::uint64_t piece = range.offset; piece < range.end(); piece += kMiB) {
-    const std::uint64_t end = std::min(piece + kMiB, range.end());
-    for (std::uint64_t at = piece; at < end; at += kStep) {
-      (void)::posix_fadvise(fd, static_cast<off_t>(at), static_cast<off_t>(end - at),
-                            POSIX_FADV_WILLNEED);
+  constexpr unsigned kSeries = 16;
+  thread_local unsigned needless_hints = 0;
+  for (std::uint64_t at = range.offset; at < range.end(); at += kMiB) {
+    const ByteRange piece{at, std::min(kMiB, range.end() - at)};
+    const auto is_cached = [&] {
+      return IsCached(fd, piece.end() - 1) && IsCached(fd, at + piece.length / 2);
+    };
+    if (needless_hints == kSeries) {
+      if (is_cached()) continue;
+      needless_hints = 0;
     }
+    RequestPiece(fd, piece);
+    needless_hints = is_cached() ? needless_hints + 1 : 0;
   }
 }
 
