@@ -144,7 +144,8 @@ class ValueDecoder {
 
   // Returns how many of them are corrupt.
   Result<std::size_t> ReadPending() {
-    for (auto& [file, records] : std::exchange(pending_, {})) {
+    auto pending = std::exchange(pending_, {});
+    for (auto& [file, records] : pending) {
       std::ranges::sort(records);  // The leaves are stored by page.
       std::vector<std::uint64_t> pages;
       pages.reserve(records.size());

@@ -172,14 +172,14 @@ class CopyReader {
   }
 
   void AddNeighbor(const std::string& directory) {
-    const std::string label = directory;
     const auto data = target_.volume != nullptr ? target_.volume->OpenAsRoot(directory)
                                                 : RealFileSystem::OpenRoot(directory);
     if (data && !(*data)->Stat("member")) return;
     if (!data && IsNotFound(data.error())) return;
     causes::OtherCopy copy{.path = JoinPath(directory, "member"), .is_other_member = true};
     if (data && !IsOfThisCluster(**data)) return;
-    copy.data = data ? Read(**data, label) : etcd::UnreadableCopy(label, data.error().message);
+    copy.data =
+        data ? Read(**data, directory) : etcd::UnreadableCopy(directory, data.error().message);
     copies_.push_back(std::move(copy));
   }
 
