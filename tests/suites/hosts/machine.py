@@ -15,6 +15,7 @@ import time
 import uuid
 
 from etcdlab import LabError, Skipped, check, namespaces
+from etcdlab.screen_text import lasting_text
 from etcdlab.waiting import wait_until
 
 COMMAND_SECONDS = 300
@@ -184,8 +185,8 @@ def _converse(screen):
     deadline, output = time.monotonic() + COMMAND_SECONDS, ""
     with contextlib.suppress(OSError):  # The command has closed the terminal.
         while select.select([screen], [], [], max(0, deadline - time.monotonic()))[0]:
-            output += os.read(screen, 1 << 16).decode(errors="replace").replace("\r", "")
-            if asked := PROMPT.search(output):
+            output += os.read(screen, 1 << 16).decode(errors="replace")
+            if asked := PROMPT.search(lasting_text(output)):
                 os.write(screen, asked[1].encode() + b"\n")
         raise LabError("the command does not end: " + output[-600:])
-    return output
+    return lasting_text(output)

@@ -12,6 +12,7 @@ import time
 
 import kubelet
 from etcdlab import LabError, check, process, versions
+from etcdlab.screen_text import lasting_text
 from terminals import Pty
 
 HERE = os.path.dirname(os.path.realpath(__file__))
@@ -128,7 +129,7 @@ class Host:
             terminal.send(re.search(rb"Type (\S+) to write", terminal.record)[1] + b"\n")
             while terminal.process.poll() is None or terminal.read(0):
                 terminal.read(0.2)
-            printed = terminal.record.decode().replace("\r", "")
+            printed = lasting_text(terminal.record.decode())
             print("%s# %s\n%s" % (self.name, line, printed), file=sys.stderr, flush=True)
             check(terminal.process.returncode == 0, "%s: exit status %d: %s" % (line, terminal.process.returncode, printed[-700:]))
             return printed

@@ -11,6 +11,7 @@ import time
 
 from answers import WIDTH
 from etcdlab.machines import COMMAND_SECONDS
+from etcdlab.screen_text import lasting_text
 from etcdlab.supervisors import innermost_process
 
 TIMED_OUT = 124  # as for Machine.run
@@ -29,9 +30,9 @@ class Terminal:
 
     def read_until(self, pattern):
         """Returns the new output and the match. Without a match, the command has ended."""
-        while not (found := pattern and re.search(pattern, self._unread)) and self._read():
+        while not (found := pattern and re.search(pattern, lasting_text(self._unread))) and self._read():
             pass
-        text, self._unread = self._unread, ""
+        text, self._unread = lasting_text(self._unread), ""
         return text, found
 
     def _read(self):
@@ -43,7 +44,7 @@ class Terminal:
             chunk = os.read(self._screen, 1 << 16)
         except OSError:  # The command has closed the terminal.
             return False
-        self._unread += chunk.decode(errors="replace").replace("\r", "")
+        self._unread += chunk.decode(errors="replace")
         return bool(chunk)
 
     def type(self, line):

@@ -19,6 +19,7 @@ import threading
 
 from bench import check, versions
 from etcdlab.client import EtcdClient, EtcdError, b64, revision_of
+from etcdlab.screen_text import lasting_text
 from member import NAME, Member
 
 RUNS = 5
@@ -247,7 +248,7 @@ def on_terminal(*command):
     ours, theirs = pty.openpty()
     with os.fdopen(ours, "rb", buffering=0) as screen, os.fdopen(theirs, "wb") as terminal:
         subprocess.run(command, stdin=subprocess.DEVNULL, stdout=terminal, stderr=terminal, check=True)
-        return screen.read(65536).decode()
+        return lasting_text(screen.read(65536).decode())
 
 
 def check_overwritten(bench, server, secrets):

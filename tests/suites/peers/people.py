@@ -12,6 +12,7 @@ import time
 from bench import HERE, check, process, versions
 from etcdlab.client import EtcdError
 from etcdlab.cluster import QUICK_ELECTIONS, Cluster, Member
+from etcdlab.screen_text import lasting_text
 
 sys.path.insert(0, os.path.join(HERE, "..", "terminal"))
 
@@ -146,7 +147,7 @@ class Node(Member):
         """(what was printed, exit status); a question for a word of the plan is answered."""
         answered, end = 0, time.monotonic() + 120
         while True:
-            said = self.shell.record[since:].decode().replace("\r", "")
+            said = lasting_text(self.shell.record[since:].decode())
             if prompt := PROMPT.search(said):
                 return said[:prompt.start()], int(prompt[1])
             if question := re.search(r"Type ([\w.-]+) to write.*: $", said[answered:]):

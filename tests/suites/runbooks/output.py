@@ -2,6 +2,8 @@
 
 import re
 
+from etcdlab.screen_text import lasting_text
+
 # rejoin prints this when it waits for kubelet. It is the only waiting message that the pages show.
 BACK_OFF = "  etcd is not running: "
 OMISSION = "[...]"
@@ -23,7 +25,7 @@ VARIABLE = {
 
 def without_progress(printed):
     """Returns the text that a page shows: a slow machine prints more progress lines than a fast one."""
-    lines = [line.rstrip() for line in printed.replace("\r", "").splitlines()]
+    lines = [line.rstrip() for line in lasting_text(printed).splitlines()]
     kept = [line for line in lines if not PROGRESS.fullmatch(line) or line.startswith(BACK_OFF)]
     return "\n".join(kept).strip("\n")
 
