@@ -34,7 +34,7 @@ void ReadAhead::Reach(std::uint64_t page) {
   }
 }
 
-// A long run of leaves usually goes on, and the next branch page lies in it.
+// A long run of leaves usually goes on, and the next branch page is part of it.
 void ReadAhead::AnnounceAll() {
   for (; next_ < runs_.size(); ++next_) {
     ByteRange run = runs_[next_];

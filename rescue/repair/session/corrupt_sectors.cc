@@ -23,7 +23,7 @@ class CorruptSectors::File final : public ForwardingFile {
 
   unsigned CountReaders() const override { return base_->CountReaders(); }
 
-  // Corrupt sectors are found anew each time the disk is opened, so they have to be read again.
+  // Corrupt sectors are forgotten when the disk is closed, so they have to be read again.
   std::optional<FileVersion> version() const override {
     auto version = base_->version();
     const std::scoped_lock lock(owner_.mutex_);
