@@ -13,8 +13,6 @@
 namespace rescue::node {
 namespace {
 
-constexpr std::uint64_t kMostBytes = kMiB;
-
 // Those that other members look at first.
 constexpr std::pair<const char*, std::string_view> kFiles[] = {
     {"peer-cert-file", "peer certificate"},
@@ -84,13 +82,13 @@ CertificateFaults CheckCertificates(const FileView& view, const Layout& layout, 
     if (!seen.insert(file->second).second) continue;
     const std::string shown = layout.etcd ? layout.etcd->tls.at(flag) : "/" + file->second;
     const bool is_ca = std::string_view(flag).ends_with("ca-file");
-    const auto pem = ReadWhole(view, file->second, kMostBytes);
+    const auto pem = ReadWhole(view, file->second, kMaxPemSize);
     auto periods = pem ? PeriodsOf(*pem) : std::vector<Period>();
     if (periods.empty()) {
       const std::string why = pem                       ? "contains no certificate"
                               : IsNotFound(pem.error()) ? "does not exist"
                               : pem.error().code == "too-large"
-                                  ? "is larger than the limit of " + FormatSize(kMostBytes)
+                                  ? "is larger than the limit of " + FormatSize(kMaxPemSize)
                                   : "cannot be read";
       faults.warnings.push_back(fmt::format("the {} {} {}", what, shown, why));
       continue;
@@ -133,7 +131,7 @@ std::vector<AddressFault> CheckCertificateAddresses(const FileView& view, const 
   for (const Use& use : uses) {
     const auto file = layout.tls.find(use.flag);
     if (file == layout.tls.end() || file->second.empty()) continue;
-    const auto pem = ReadWhole(view, file->second, kMostBytes);
+    const auto pem = ReadWhole(view, file->second, kMaxPemSize);
     const auto chain = pem ? ParseCertificates(*pem) : std::vector<Certificate>();
     if (chain.empty()) continue;
     std::set<std::string> missing;

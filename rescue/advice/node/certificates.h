@@ -6,6 +6,9 @@
 
 namespace rescue::node {
 
+// A larger certificate or key is not checked.
+inline constexpr std::uint64_t kMaxPemSize = kMiB;
+
 struct CertificateFaults {
   // One sentence for each peer certificate or peer CA that has expired or is not valid yet: "the
   // peer certificate /etc/... ended on 2026-06-01". These cut the members off from each other.

@@ -143,6 +143,16 @@ TEST_CASE("ACertificateThatCannotBeReadIsNoReasonToRefuse") {
         "the peer certificate /etc/kubernetes/pki/etcd/peer.crt contains no certificate");
 }
 
+TEST_CASE("AKeyAboveTheSizeLimitIsReportedAsUnchecked") {
+  const TestedNode node;
+  node.Add("etc/kubernetes/pki/etcd/peer.key", std::string(kMiB, '#'));
+  CHECK(node.Find().unread.empty());
+  node.Add("etc/kubernetes/pki/etcd/peer.key", std::string(kMiB + 1, '#'));
+  CHECK(node.Find().unread ==
+        std::vector<std::string>{"/etc/kubernetes/pki/etcd/peer.key (--peer-key-file) was not "
+                                 "checked: it is larger than the limit of 1 MiB"});
+}
+
 // etcd's own configuration file has them in sections.
 TEST_CASE("CertificatesOfAConfigurationFileAreFound") {
   const auto etcd = ParseManifest(

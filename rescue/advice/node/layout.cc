@@ -1,5 +1,6 @@
 #include "rescue/advice/node/layout.h"
 
+#include "rescue/advice/node/certificates.h"
 #include "rescue/advice/node/configured.h"
 #include "rescue/advice/node/program_version.h"
 #include "rescue/advice/node/unconfigured.h"
@@ -121,7 +122,14 @@ Layout MakeLayout(std::string path, const NodeFiles& files, const Said& found) {
     layout.log_directory = host ? files.PathOf(*host).value_or("") : "";
   }
   for (const auto& [flag, file] : found.manifest->tls) {
-    layout.tls[flag] = files.PathOf(HostPath(*found.manifest, file).value_or(file)).value_or("");
+    const std::string on_node = HostPath(*found.manifest, file).value_or(file);
+    layout.tls[flag] = files.PathOf(on_node).value_or("");
+    const auto status = files.view().Stat(layout.tls[flag]);
+    if (status && status->type == FileType::kRegular && status->size > kMaxPemSize) {
+      layout.unread.push_back(
+          fmt::format("{} (--{}) was not checked: it is larger than the limit of {}",
+                      Printable(on_node), flag, FormatSize(kMaxPemSize)));
+    }
   }
   if (layout.log_directory == JoinPath(layout.data_directory, "member/wal")) {
     layout.log_named = layout.log_directory = "";

@@ -5,6 +5,7 @@
 #include <openssl/x509.h>
 
 #include "rescue/advice/causes/names.h"
+#include "rescue/advice/node/certificates.h"
 #include "rescue/common/base/linked_files.h"
 #include "rescue/common/base/secret_bytes.h"
 #include "rescue/live/local/local_etcd.h"
@@ -15,8 +16,6 @@ namespace {
 using causes::CertificateProblem;
 using Kind = CertificateProblem::Kind;
 using Problems = std::vector<CertificateProblem>;
-
-constexpr std::uint64_t kMaxPemSize = kMiB;
 
 // The flags of one of etcd's two TLS configurations.
 struct TlsFlags {
@@ -46,9 +45,10 @@ std::string PathOf(const node::Layout& layout, const char* flag) {
 // The file may hold a private key, so it is read into secret memory.
 Result<SecretBytes> ReadPem(const FileView& view, const std::string& path) {
   ASSIGN_OR_RETURN(const auto file, view.Open(path));
-  if (file->size() > kMaxPemSize) {
-    return Fail(ErrorKind::kDataDamaged, "too-large",
-                fmt::format("{} is larger than the limit of {}", path, FormatSize(kMaxPemSize)));
+  if (file->size() > node::kMaxPemSize) {
+    return Fail(
+        ErrorKind::kDataDamaged, "too-large",
+        fmt::format("{} is larger than the limit of {}", path, FormatSize(node::kMaxPemSize)));
   }
   SecretBytes pem(file->size());
   RETURN_IF_ERROR(file->ReadAt(0, pem.Reveal()));
