@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include "rescue/common/base/activity.h"
 #include "rescue/common/base/json.h"
 #include "rescue/live/rejoin/answer.h"
 #include "rescue/programs/shared/output.h"
@@ -165,10 +166,12 @@ int RejoinCommand::Run(const Typed& typed) const {
   Console talk(STDERR_FILENO);
   const Status status = [&]() -> Status {
     ASSIGN_OR_RETURN(SecretBytes password, ReadEtcdPassword(request.user, password_file));
+    const Activity preparing("examining the cluster");
     RETURN_IF_ERROR(rejoin.Prepare(std::move(password)));
     out.Answer(rejoin::DescribePlan(outcome, verbose));
     if (dry_run) return {};
     RETURN_IF_ERROR(Confirm(outcome));
+    const Activity executing("replacing the member");
     return rejoin.Execute({.accepts_loss = accept_loss, .was_prompted = !yes},
                           [&](const std::string& line) { talk.Line(line); });
   }();

@@ -2,6 +2,7 @@
 
 #include <ranges>
 
+#include "rescue/common/base/activity.h"
 #include "rescue/common/base/linked_files.h"
 #include "rescue/common/base/side_by_side.h"
 #include "rescue/common/base/signals_wait.h"
@@ -260,6 +261,7 @@ Result<std::vector<FoundDisk>> DisksFor(const std::vector<std::string>& selector
 }  // namespace
 
 Result<std::vector<FoundDisk>> FindDisks(const std::vector<std::string>& selectors) {
+  const Activity activity("examining the disks");
   ASSIGN_OR_RETURN(auto disks, DisksFor(selectors));
   (void)FindEtcds(disks, OpenPlain);
   return disks;

@@ -36,6 +36,13 @@ class StageScope {
   StageTime time_;
 };
 
+std::string_view NameForProgress(Stage stage) {
+  return WordFor(stage, {"finding the disk", "unlocking the disk", "inspecting the data",
+                         "planning", "rehearsing the change", "writing the change",
+                         "verifying the result", "undoing the change", "closing the disk",
+                         "reading the data", "waiting for etcd to start"});
+}
+
 std::string NameForFindings(const datadir::Target& target) {
   return fmt::format("{}\n{}\n{}", target.name, target.attachment,
                      target.node ? target.node->layout.data_directory : "");
@@ -46,7 +53,7 @@ std::string NameForFindings(const datadir::Target& target) {
 Status Context::Do(Stage stage, const std::function<Result<std::string>()>& work) const {
   StageScope scope(stage, observer, outcome_.stages);
   auto text = [&] {
-    const Activity activity(report::Name(stage));
+    const Activity activity(NameForProgress(stage));
     return work();
   }();
   scope.End(text.has_value(), text ? *text : text.error().message);

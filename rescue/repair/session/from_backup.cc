@@ -8,7 +8,6 @@
 
 #include "rescue/advice/causes/names.h"
 #include "rescue/advice/procedures/steps.h"
-#include "rescue/common/base/activity.h"
 #include "rescue/common/base/command.h"
 #include "rescue/common/base/rescue_image.h"
 #include "rescue/common/edit/overlay.h"
@@ -38,13 +37,9 @@ constexpr std::uint64_t kSmallestPage = 4096;
 // A few times a second.
 backup::SourceProgress TellOf(Stage stage, Observer& observer) {
   using Clock = std::chrono::steady_clock;
-  return [stage, &observer, told = Clock::time_point(), activity = std::shared_ptr<Activity>(),
-          activity_total = std::uint64_t{0}](std::string_view object, std::uint64_t done,
-                                             std::uint64_t total) mutable {
-    if (std::exchange(activity_total, total) != total || done >= total) activity.reset();
-    if (!activity && done < total)
-      activity = std::make_shared<Activity>("reading the backup", total);
-    if (activity) activity->Reach(done);
+  return [stage, &observer, told = Clock::time_point(), track = TrackBackupReading()](
+             std::string_view object, std::uint64_t done, std::uint64_t total) mutable {
+    track(done, total);
     const auto now = Clock::now();
     if (now - told < std::chrono::milliseconds(250) && done < total) return;
     told = now;

@@ -8,10 +8,12 @@
 #include <filesystem>
 #include <thread>
 
+#include "rescue/common/base/activity.h"
 #include "rescue/common/base/checksum.h"
 #include "rescue/common/base/real_file_system.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/live/local/this_node.h"
+#include "rescue/repair/session/open_backups.h"
 #include "rescue/repair/session/pipeline.h"
 #include "rescue/repair/session/survivor_damage_testing.h"
 #include "tests/support/fixtures.h"
@@ -68,6 +70,25 @@ struct Scene {
     request.change.options.peer_urls = {"http://10.0.0.9:2380"};
   }
 };
+
+TEST_CASE("VerifyingBackupsIsAnActivityWithATotal") {
+  const Scene scene;
+  const fs::path store = scene.folder.path() / "store";
+  fs::create_directories(store / "v2");
+  for (const char* const name :
+       {"Full-00000000-00000061-1700000000", "Full-00000000-00000061-1700000100"}) {
+    fs::copy_file(scene.snapshot, store / "v2" / name);
+  }
+  BackupOptions options;
+  options.from = store.string();
+  std::set<std::uint64_t> totals;
+  const auto note = [&](std::uint64_t done, std::uint64_t total) {
+    if (done == total / 2) totals.insert(Activity::Current().value_or(ActivityState()).total);
+  };
+  REQUIRE(ListBackups(OpenBackups::Open(options, nullptr).value(), /*read=*/true, note));
+  CHECK(totals == std::set<std::uint64_t>{2 * fs::file_size(scene.snapshot)});
+  CHECK_FALSE(Activity::Current());
+}
 
 TEST_CASE("PlanRefusesABackupThatApplyWouldRefuse") {
   Scene scene;

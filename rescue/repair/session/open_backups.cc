@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <system_error>
 
+#include "rescue/common/base/activity.h"
 #include "rescue/common/base/watched_view.h"
 #include "rescue/etcd/backup/archive.h"
 #include "rescue/repair/session/live_node.h"
@@ -62,13 +63,29 @@ Status ListFolder(const OpenBackups& backups, bool read, const BackupProgress& p
 
 }  // namespace
 
+BackupProgress TrackBackupReading() {
+  return [activity = std::shared_ptr<Activity>(), last_total = std::uint64_t{0}](
+             std::uint64_t done, std::uint64_t total) mutable {
+    if (std::exchange(last_total, total) != total || done >= total) activity.reset();
+    if (done >= total) return;
+    if (!activity) activity = std::make_shared<Activity>("reading the backup", total);
+    activity->Reach(done);
+  };
+}
+
 Result<BackupListing> ListBackups(const OpenBackups& backups, bool read,
                                   const BackupProgress& progress) {
+  const Activity activity("listing the backups");
+  const BackupProgress tracked = [&, track = TrackBackupReading()](std::uint64_t done,
+                                                                   std::uint64_t total) {
+    track(done, total);
+    if (progress) progress(done, total);
+  };
   BackupListing listing;
   listing.from = backups.label();
   listing.notes = backups.notes();
-  RETURN_IF_ERROR(backups.is_file() ? ListFile(backups, read, progress, listing)
-                                    : ListFolder(backups, read, progress, listing));
+  RETURN_IF_ERROR(backups.is_file() ? ListFile(backups, read, tracked, listing)
+                                    : ListFolder(backups, read, tracked, listing));
   return listing;
 }
 
@@ -131,6 +148,7 @@ BackupPlace ParseBackupPlace(std::string_view from) {
 
 Status OpenBackups::OpenStore(const BackupOptions& options, const LiveNode* live) {
   ASSIGN_OR_RETURN(const store::Access access, store::ReadAccess(options.from, options.store));
+  const Activity activity("waiting for the object store");
   std::function<Result<store::ReaderPipes>()> start;
   if (live != nullptr) start = [live] { return live->StartStoreReader(); };
   ASSIGN_OR_RETURN(auto files, store::RemoteFiles::Open(access, start));

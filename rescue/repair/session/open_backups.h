@@ -82,6 +82,9 @@ const node::NodeKind* OriginOf(std::string_view signs);
 
 using BackupProgress = std::function<void(std::uint64_t done, std::uint64_t total)>;
 
+// Returns a callback that keeps an Activity up to date, until all bytes of the backup have been read.
+BackupProgress TrackBackupReading();
+
 // `read`: every object is read and proven; otherwise names and sizes only. Errors: those of
 // ListStore and OnlyStore. A file that cannot be restored is an obstacle, not an error.
 Result<BackupListing> ListBackups(const OpenBackups& backups, bool read,

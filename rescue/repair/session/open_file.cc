@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <system_error>
 
+#include "rescue/common/base/activity.h"
 #include "rescue/common/base/real_file_system.h"
 #include "rescue/common/base/unique_fd.h"
 #include "rescue/common/base/watched_view.h"
@@ -15,6 +16,7 @@ namespace rescue::session {
 
 Status LookAtFile(const std::string& path,
                   const std::function<Status(const ReadableFile& file)>& look) {
+  const Activity activity("reading the file");
   std::error_code error;
   const std::filesystem::path real = std::filesystem::canonical(path, error);
   if (error) {
