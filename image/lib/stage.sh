@@ -83,17 +83,18 @@ build_preset() (
 # stage WHAT USUALLY LOG COMMAND...: runs COMMAND with its output in LOG. Says what is under way and how long it USUALLY takes, with a dot every
 # ten seconds, then how long it took. A failure ends the script, with the log's last lines and its name.
 stage() {
-  local what=$1 usually=$2 log=$3 start=$SECONDS status life said
+  local what=$1 usually=$2 log=$3 start=$SECONDS status=0 life child
   shift 3
   printf '%s (about %s) ... ' "$what" "$usually" >&2
-  # Its status comes through a pipe, because bash can wait for nothing else with a limit. Not in a condition: there, bash would go on after a
-  # failed command of a function.
-  exec {life}< <(set +e; (set -e; "$@") > "$log" 2>&1 < /dev/null; echo $?)
-  until read -r -t 10 -u "$life" status; do
-    said=$?
-    [ "$said" -gt 128 ] || { status=1; break; }
+  # The pipe only signals the end, because `wait` has no timeout. It cannot carry the status: a read
+  # that times out may have consumed it. COMMAND is in no condition, where bash would ignore set -e.
+  exec {life}< <(set +e; (set -e; "$@") > "$log" 2>&1 < /dev/null; status=$?; echo; exit "$status")
+  child=$!
+  until read -r -t 10 -u "$life" _; do
+    [ $? -gt 128 ] || break
     printf . >&2
   done
+  wait "$child" || status=$?
   exec {life}<&-
   if [ "$status" != 0 ]; then
     say "failed"
