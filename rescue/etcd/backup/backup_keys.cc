@@ -35,9 +35,7 @@ Result<etcd::KeyIndex> ReadBackupKeys(const Source& source, StoreObject& reading
     reading = delta;
     RETURN_IF_ERROR(ForEachEvent(*source.files, delta, [&](const Event& event) -> Status {
       if (event.main <= base.latest || event.main > source.target) return {};
-      const etcd::KeyState state = {event.create_revision, event.main, event.version, event.lease,
-                                    etcd::DigestOf(AsBytes(event.value))};
-      builder.Add(event.key, event.main, event.tombstone ? etcd::KeyState() : state);
+      builder.Add(event.key, event.main, StateAfter(event));
       revision = std::max(revision, event.main);
       return {};
     }));
@@ -46,6 +44,12 @@ Result<etcd::KeyIndex> ReadBackupKeys(const Source& source, StoreObject& reading
 }
 
 }  // namespace
+
+etcd::KeyState StateAfter(const Event& event) {
+  if (event.tombstone) return {};
+  return {event.create_revision, event.main, event.version, event.lease,
+          etcd::DigestOf(AsBytes(event.value))};
+}
 
 std::shared_ptr<const etcd::KeyIndex> ReadKeys(const Source& source) {
   auto keys = ReadSound(source, ReadBackupKeys);

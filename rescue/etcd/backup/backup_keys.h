@@ -3,8 +3,11 @@
 
 #include "rescue/etcd/backup/restore_source.h"
 #include "rescue/etcd/inspect/copy.h"
+#include "rescue/etcd/mvcc/replay.h"
 
 namespace rescue::backup {
+
+etcd::KeyState StateAfter(const Event& event);
 
 // Reads the snapshot and its deltas once. Returns null if that fails; the restore itself then
 // reports what is wrong.

@@ -28,6 +28,8 @@ struct RestorePlan {
   Attributes file;  // of the files that are built
   // The survivor's log leads on from the base: its entries take the place of the deltas.
   bool carries_log = false;
+  // Requests in the WAL that may write, after the last one that the delta snapshots have too.
+  std::uint64_t unmatched_writes = 0;
   // The member has, or may have, writes that the backup lacks, and is not just ahead of it.
   bool is_other_past = false;
   bool loses_keys = false;  // of the member, other than heartbeats

@@ -78,7 +78,7 @@ std::uint64_t CountWritesAfterBackup(const etcd::Findings& joined, const Source&
   return etcd::Excess(entries, other_entries + in_deltas);
 }
 
-// The member's database is corrupt or lost, and its WAL does not continue the backup.
+// The member's database is corrupt or lost, and its WAL is not replayed.
 Status ExplainLossByWal(const FileView& data, const etcd::Findings& old,
                         const etcd::Findings& joined, const Source& source, RestorePlan& restore) {
   etcd::Plan& plan = restore.plan;
@@ -124,12 +124,19 @@ Status ExplainLossByWal(const FileView& data, const etcd::Findings& old,
   const std::uint64_t by_contents =
       parting.is_one_history() ? etcd::Excess(own.total_writes, parting.second.total_writes)
                                : own.writes.at_most.value_or(own.total_writes);
-  plan.loss.revisions = plan.loss.writes =
-      std::max(CountWritesAfterBackup(joined, source, last), by_contents);
+  plan.loss.revisions = plan.loss.writes = std::max(
+      {CountWritesAfterBackup(joined, source, last), by_contents, restore.unmatched_writes});
   plan.loss.unknown = old.log->end.kind == raftlog::LogEndKind::kDamaged;
   if (plan.loss.none()) {
     plan.lost.emplace_back(
         "all writes after the backup; this member does not have those writes either");
+    return {};
+  }
+  if (plan.loss.writes == 0) {
+    plan.lost.push_back(
+        "all writes after the backup; this member has none, unless they are in the corrupt part of "
+        "its WAL" +
+        repair);
     return {};
   }
   plan.lost.push_back(fmt::format(

@@ -6,6 +6,7 @@
 #include "rescue/etcd/backup/member_base.h"
 #include "rescue/etcd/backup/restore_builder.h"
 #include "rescue/etcd/backup/restore_loss.h"
+#include "rescue/etcd/backup/wal_reach.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/etcd/plan/loss.h"
@@ -123,10 +124,30 @@ std::string DescribeSource(const Source& source) {
   return text;
 }
 
+// A WAL that is replayed takes the place of the delta snapshots, so it must have all their writes.
+Result<bool> MayReplaceDeltas(const FileView& both, const etcd::Findings& findings,
+                              const Source& source, bool is_wal_behind, RestorePlan& restore) {
+  if (source.deltas.empty()) return true;
+  etcd::CarryOptions options;
+  options.commit = restore.options.commit;
+  const etcd::CarriedTail tail = etcd::FindTail(findings, options);
+  ASSIGN_OR_RETURN(const WalReach reach, MeasureWalReach(both, findings, tail.through, source));
+  restore.unmatched_writes = findings.tail.WritesAfter(reach.index);
+  // A WAL that was cut off may end with a failed attempt at the store's last write.
+  const bool is_cut_there = (is_wal_behind || !tail.loss.none()) &&
+                            restore.unmatched_writes == findings.tail.WritesAfter(tail.through);
+  if (reach.revision >= source.target && !is_cut_there) return true;
+  restore.plan.warnings.emplace_back(
+      fmt::format("this member's WAL is not replayed, because it may lack writes of the delta "
+                  "snapshots, which reach revision {}",
+                  source.target));
+  return false;
+}
+
 // Plans with the member's WAL after the backup if that works, and otherwise says why not. `both`
 // shows the two as one member, and `findings` describe that.
-Status CarryLog(const FileView& both, const etcd::Findings& findings, bool is_wal_behind,
-                RestorePlan& restore) {
+Status CarryLog(const FileView& both, const etcd::Findings& findings, const Source& source,
+                bool is_wal_behind, RestorePlan& restore) {
   const std::string reason =
       findings.backend_error ? findings.backend_error->message : etcd::WhyNotCarried(findings);
   if (!reason.empty()) {
@@ -134,6 +155,9 @@ Status CarryLog(const FileView& both, const etcd::Findings& findings, bool is_wa
         "this member's WAL cannot be replayed on top of the restored database: " + reason);
     return {};
   }
+  ASSIGN_OR_RETURN(const bool may_replace,
+                   MayReplaceDeltas(both, findings, source, is_wal_behind, restore));
+  if (!may_replace) return {};
   // Clients have seen the revisions that only the corrupt database has.
   if (is_wal_behind && !restore.options.bump_revision) {
     restore.options.mark_compacted = true;
@@ -320,7 +344,7 @@ Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* 
     const BackendWithLog both(&data, [&] { return OpenPlainBase(source); });
     ASSIGN_OR_RETURN(joined, etcd::Inspect(both, QuickInspection(restore)));
     const bool is_wal_behind = CountEntriesBeyondWal(data, *old) > 0;
-    RETURN_IF_ERROR(CarryLog(both, *joined, is_wal_behind, restore));
+    RETURN_IF_ERROR(CarryLog(both, *joined, source, is_wal_behind, restore));
   }
   if (restore.carries_log) {
     RETURN_IF_ERROR(ExplainEntriesBeyondWal(data, *old, restore));
