@@ -9,6 +9,7 @@
 #include <nlohmann/json.hpp>
 
 #include "rescue/common/base/real_file_system.h"
+#include "rescue/etcd/backup/encryption_finder.h"
 #include "rescue/etcd/backup/store_testing.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/mvcc/key_record.h"
@@ -401,6 +402,27 @@ TEST_CASE("Verifying a source reads all of it and writes nothing") {
   REQUIRE(verified);
   CHECK(verified->revision == 1000);
   CHECK(verified->base.revision == 404);
+}
+
+TEST_CASE("The plan and the restore both warn of Secrets that are encrypted at rest") {
+  const bool is_encrypted = GENERATE(true, false);
+  History history = SampleHistory(50);
+  history.Put("/registry/secrets/default/token",
+              (is_encrypted ? "k8s:enc:aescbc:v1:key1:" : "k8s") + std::string(64, 'x'));
+  StoreFolder store;
+  store.Full(history, history.revision(), 1000);
+  const auto warns = [](const auto& notes) {
+    return compat::Contains(notes, DescribeEncryption("aescbc"));
+  };
+  const auto files = RealFileSystem::OpenRoot(store.path().string()).value();
+  const Source source = OpenSource(*files, "", "the backup", {}).value();
+  CHECK(warns(Verify(source, {}).value().notes) == is_encrypted);
+  for (const bool compacts : {false, true}) {
+    const Directory directory;
+    Wanted wanted;
+    wanted.member.compact = compacts;
+    CHECK(warns(Restore(*directory.data, store.path(), wanted).value().notes) == is_encrypted);
+  }
 }
 
 TEST_CASE("A backup that cannot be read is never called damaged", "[exhaustive]") {

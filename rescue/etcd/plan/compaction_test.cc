@@ -114,6 +114,24 @@ TEST_CASE("ACompactionEmptiesOnlyWhatTheAlarmRejected") {
   CHECK(plan.replaced_entries == Replaced{{first + 2, {}}});
 }
 
+TEST_CASE("ACompactionClearsOnlyTheAlarmsThatTheWalLeavesSet") {
+  const MemberToCompact member;
+  const auto alarms_to_clear = [&] {
+    const Findings findings = Inspect(*member.files).value();
+    const auto tail =
+        ExamineTail(*member.files, findings, findings.LastIndex(), {.compacts = true});
+    return DisarmRequests(tail.value()).size();
+  };
+  member.AppendToWal({NoSpaceRequest(1), NoSpaceRequest(1)});
+  CHECK(alarms_to_clear() == 1);
+  member.AppendToWal({NoSpaceRequest(2)});
+  CHECK(alarms_to_clear() == 0);
+  // Under the alarm, this deletion could have skipped the permissions.
+  member.AppendToWal(
+      {WithField(kAuthEnableField, ""), WithField(kDeleteRangeField, WithField(1, "key"))});
+  CHECK_FALSE(member.PlanCompaction().compaction->keeps_alarm_until_start);
+}
+
 TEST_CASE("ClearingAlarmsEmptiesWhatNoSpaceRejected") {
   const std::string put = WithField(kPutField, WithField(1, "key") + WithField(2, "value"));
   const MemberToCompact member;

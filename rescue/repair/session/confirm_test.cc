@@ -62,6 +62,34 @@ TEST_CASE("WhatChangedWhileSomebodyThoughtIsNotWrittenTo") {
   CHECK(asking.Files() == changed);
 }
 
+TEST_CASE("ARestoreIsRefusedIfItsPlanChangesAtThePrompt") {
+  Asking asking;
+  const testing::Unpacked source("3516-leader");
+  asking.request.change.backup.from = source.backend();
+  asking.request.change.options.strategy = etcd::Strategy::kRestore;
+  std::function<void()> meanwhile;
+  SECTION("the backup is replaced") {
+    meanwhile = [&] {
+      const testing::Unpacked other("3530-learner");
+      std::filesystem::copy_file(other.backend(), source.backend(),
+                                 std::filesystem::copy_options::overwrite_existing);
+    };
+  }
+  SECTION("the WAL that would be replayed grows") {
+    REQUIRE(asking.survivor.Files()->Remove(etcd::kBackendPath));
+    meanwhile = [&] { testing::damage::AddLearner(*asking.survivor.Files()); };
+  }
+  testing::Tree changed;
+  const Status refused = asking.Do(Command::kApply, [&] {
+    meanwhile();
+    changed = asking.Files();
+    return Status();
+  });
+  REQUIRE_FALSE(refused);
+  CHECK(refused.error().code == "plan-stale");
+  CHECK(asking.Files() == changed);
+}
+
 TEST_CASE("ABackupIsProvenBeforeTheQuestionAndItsDirectoryMadeAfterIt") {
   Asking asking;
   const std::string directory = asking.request.data_directory += "-new";

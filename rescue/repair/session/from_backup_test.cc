@@ -6,7 +6,6 @@
 #include <catch2/catch_test_macros.hpp>
 #include <csignal>
 #include <filesystem>
-#include <thread>
 
 #include "rescue/common/base/activity.h"
 #include "rescue/common/base/checksum.h"
@@ -32,9 +31,11 @@ struct Watching final : Observer {
   void Working(Stage stage, std::string_view object, std::uint64_t done,
                std::uint64_t total) override {
     if (stage == Stage::kApply) objects.emplace(object);
+    if (stage == Stage::kApply && at_first_write) std::exchange(at_first_write, {})();
     CHECK(done <= total);
   }
   std::set<std::string> objects;
+  std::function<void()> at_first_write;
 };
 
 // What `etcdctl snapshot save` would write of a survivor's backend.
@@ -269,16 +270,10 @@ TEST_CASE("TwoRestoresIntoOneMissingDirectoryDoNotMix") {
   second.NameMember();
   const std::string data = (first.folder.path() / "new").string();
   Status other;
-  std::thread beside([&] { other = second.Do(kApply, data); });
-  const Status one = first.Do(kApply, data);
-  beside.join();
-  // Whoever comes second is refused, or finds a member that it can set aside.
-  REQUIRE((one || other));
-  for (const Status& ended : {one, other}) {
-    if (ended) continue;
-    INFO(ended.error().message);
-    CHECK(ended.error().kind == ErrorKind::kRefused);
-  }
+  first.watching.at_first_write = [&] { other = second.Do(kApply, data); };
+  REQUIRE(first.Do(kApply, data));
+  REQUIRE_FALSE(other);
+  CHECK(other.error().code == "in-use");
   CHECK(first.Do(kVerify, data));
 }
 
