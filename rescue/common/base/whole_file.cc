@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <cstdio>
+#include <filesystem>
 
 #include "rescue/common/base/unique_fd.h"
 
@@ -60,10 +61,19 @@ Status WriteWhole(const std::string& path, ByteView content, bool replace, std::
                         ::fsync(fd.get()) == 0 &&
                         ::renameat2(AT_FDCWD, unfinished.c_str(), AT_FDCWD, path.c_str(),
                                     replace ? 0 : RENAME_NOREPLACE) == 0;
-  if (is_there) return {};
+  if (is_there) return SyncParentOf(path);
   const int error = errno;
   (void)::unlink(unfinished.c_str());
   return FailErrno("write", path, error);
+}
+
+Status SyncParentOf(const std::string& path) {
+  std::filesystem::path named(path);
+  if (!named.has_filename()) named = named.parent_path();  // It ends with a slash.
+  const std::string parent = named.has_parent_path() ? named.parent_path().string() : ".";
+  const UniqueFd fd(::open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if ((fd && ::fsync(fd.get()) == 0) || errno == EACCES || errno == EINVAL) return {};
+  return FailErrno("sync", parent, errno);
 }
 
 }  // namespace rescue

@@ -15,8 +15,13 @@ Attributes OwnAttributes(std::uint32_t mode);
 // Fails with "exists" when the name is taken. The directory is to be synced by the caller.
 Status WriteWhole(FileSystem& files, std::string_view path, const Attributes& attributes,
                   ByteView content);
-// The same for a path of the running system; `replace`: over the former one.
+// The same for a path of the running system, whose directory it syncs. With `replace`, an existing
+// file is replaced.
 Status WriteWhole(const std::string& path, ByteView content, bool replace,
                   std::uint32_t mode = 0600);
+
+// Makes the name of a new file or directory of the running system durable. A directory that we may
+// not read, or whose file system cannot sync directories, is no error.
+Status SyncParentOf(const std::string& path);
 
 }  // namespace rescue

@@ -10,6 +10,7 @@
 #include "rescue/common/base/activity.h"
 #include "rescue/common/base/signals_wait.h"
 #include "rescue/common/base/unique_fd.h"
+#include "rescue/common/base/whole_file.h"
 #include "rescue/etcd/inspect/diagnosis.h"
 #include "rescue/etcd/inspect/identity.h"
 
@@ -118,10 +119,7 @@ class PartFile {
       return FailErrno("rename", path_, errno);
     }
     path_.clear();
-    const fs::path parent = out_.has_parent_path() ? out_.parent_path() : fs::path(".");
-    const UniqueFd folder(::open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    if (!folder || ::fsync(folder.get()) != 0) return FailErrno("flush", parent.string(), errno);
-    return {};
+    return SyncParentOf(out_.string());
   }
 
  private:

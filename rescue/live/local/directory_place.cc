@@ -8,6 +8,7 @@
 #include <thread>
 
 #include "rescue/advice/node/node_commands.h"
+#include "rescue/common/base/whole_file.h"
 #include "rescue/etcd/inspect/diagnosis.h"
 #include "rescue/etcd/raftlog/log.h"
 #include "rescue/live/local/api_server.h"
@@ -131,6 +132,7 @@ class MadeDirectory {
       return failure;
     }
     path_ = path;
+    RETURN_IF_ERROR(SyncParentOf(path));
     return ::geteuid() == 0 ? GiveToEtcd(path, for_etcd) : Status();
   }
   void Keep() { path_.clear(); }

@@ -5,6 +5,7 @@
 
 #include "rescue/advice/node/etcdctl.h"
 #include "rescue/common/base/json.h"
+#include "rescue/common/base/whole_file.h"
 #include "rescue/live/local/directories.h"
 #include "rescue/live/undelete/deleted_keys.h"
 #include "rescue/live/undelete/encryption_config.h"
@@ -430,6 +431,7 @@ struct DeletedCommand {
     std::error_code error;
     if (fs::create_directories(folder, error)) fs::permissions(folder, fs::perms::owner_all, error);
     if (error) return FailErrno("create", folder, error.value());
+    RETURN_IF_ERROR(SyncParentOf(folder));
     return RealFileSystem::OpenRoot(folder);
   }
 
@@ -478,6 +480,7 @@ struct DeletedCommand {
         return {};
       };
       ASSIGN_OR_RETURN(missing, undelete::FindMissingKeys(data.source, *prefix, take));
+      if (directory) RETURN_IF_ERROR(directory->SyncDirectory(""));
       command = data.command;
       std::ranges::copy(data.notes, std::back_inserter(missing.notes));
       // A key that is named in full wins over the keys that begin with it.

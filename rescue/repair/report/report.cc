@@ -481,6 +481,7 @@ void RemoveReport(RealFileSystem& files, const std::string& directory,
   for (const char* ending : {".json", ".txt", ".json.new", ".txt.new"}) {
     (void)files.Remove(stem + ending);
   }
+  (void)files.SyncDirectory(directory);
   const auto left = files.List(directory);
   if (!left || !left->empty() || !undone.made_directory) return;
   // As with the journal itself, the directory beside it keeps its modification time.
@@ -489,6 +490,7 @@ void RemoveReport(RealFileSystem& files, const std::string& directory,
   if (files.Remove(directory) && before) {
     (void)files.SetModified(parent, before->modified);
   }
+  (void)files.SyncDirectory(parent);
 }
 
 }  // namespace rescue::report
