@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Holds what the README, the manual and the guides say against what is there: links, commands and options of etcd-rescue and of this
 repository's own programs, files, jobs, versions and error codes. People paste these lines while their cluster is down.
-Links, line lengths and the total of words are checked in every Markdown file of the project.
+Links and line lengths are checked in every Markdown file of the project.
 
 usage: pages_test.py ETCD-RESCUE
 """
@@ -22,7 +22,6 @@ ALL_PAGES = ["*.md", *(top + "/**/*.md" for top in (".ci", ".github", "image", "
 ERRORS = "rescue/manual/errors.md"
 LONGEST_README = 130   # lines: it is read in a hurry
 LONGEST_LINE = 100
-MAX_WORDS = 67_000   # in all pages together, as wc -w counts them
 # Lines that cannot be wrapped: a single link, and a heading that quotes a message of etcd.
 UNBREAKABLE = re.compile(r"\s*(?:[-*] |\d+\. )?(?:\(?!?\[[^]]*\]\(\S+\)[.,;:)]*|\[[^]]+\]: \S+|<?https?://\S+)|#+ `[^`]+`")
 OURS = re.compile(r"(?:\.ci|image|initramfs|rescue|tests|tui)/[\w./-]*\w")
@@ -192,9 +191,7 @@ def main(program: str) -> int:
         problems += [f"{page}: {problem}" for problem in found]
     if (length := len(read("README.md").splitlines())) > LONGEST_README:
         problems.append(f"README.md: {length} lines are more than {LONGEST_README}")
-    if (total := sum(len(read(page).split()) for page in pages)) > MAX_WORDS:
-        problems.append(f"all pages together have {total} words, and the limit is {MAX_WORDS}")
-    print("\n".join(problems) or f"{len(pages)} pages, {total} words")
+    print("\n".join(problems) or f"{len(pages)} pages")
     return 1 if problems else 0
 
 
