@@ -81,8 +81,10 @@ def boot(image, secret, work, more_files=None, memory="1G", patience=PATIENCE):
     if more_files:
         shutil.copytree(more_files, root, symlinks=True, dirs_exist_ok=True)
     _run_guest(image, secret, work, ["--mem", memory, "--timeout", str(patience)])
-    check(os.path.exists(os.path.join(work, "stage")),
-          "the node crashed or hung:\n" + _read(os.path.join(work, "console.log"))[-2000:])
+    if not os.path.exists(os.path.join(work, "stage")):
+        logs = (f"--- {name}\n{_read(os.path.join(work, name))[-4000:]}"
+                for name in sorted(glob.glob("*.log", root_dir=work)))
+        raise LabError("the node crashed or hung:\n" + "\n".join(logs))
     stage = _read(os.path.join(work, "stage")).split()[0]
     if stage != "done":
         raise BootFailure(stage, _reason(work, stage))
