@@ -8,7 +8,7 @@ import urllib.parse
 
 from . import LabError, check
 from .client import EtcdError
-from .process import QUICK_ELECTIONS, Etcd, reserve_ports
+from .process import Etcd, reserve_ports
 
 SECONDS = 30
 PROBE = b"/etcd-rescue-test/joined"
@@ -30,7 +30,7 @@ def join(binary, client, work, learner):
                            "--listen-peer-urls=" + peer, "--initial-advertise-peer-urls=" + peer,
                            "--listen-client-urls=" + own, "--advertise-client-urls=" + own,
                            "--initial-cluster=%s=%s,joiner=%s" % (first["name"], first["peerURLs"][0], peer),
-                           "--initial-cluster-state=existing", *QUICK_ELECTIONS], os.path.join(work, "joiner.log"))
+                           "--initial-cluster-state=existing"], os.path.join(work, "joiner.log"))
     started = time.monotonic()
     joiner.start()
     try:

@@ -25,9 +25,11 @@ import traceback
 from . import LabError, check, namespaces, network, versions
 from .gateway import Gateway
 from .pipeline import Pipeline
+from .waiting import PATIENCE, wait_until
 
 SUBNET = "10.77.0"
 TICK_SECONDS = 0.08
+ELECTION_SECONDS = 2.2  # a little more than the longest election timeout
 COMMAND_SECONDS = 150
 
 ENVIRONMENT = {
@@ -97,16 +99,6 @@ def shell(script, *arguments, cwd=None):
     done = subprocess.run(["sh", "-ec", script, "sh", *map(str, arguments)], cwd=cwd, text=True,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
     check(done.returncode == 0, f"{script}: {done.stdout}")
-
-
-def wait_for(seconds, condition):
-    """Returns the first true result, or None when the time is up."""
-    deadline = time.monotonic() + seconds
-    while not (result := condition()):
-        if time.monotonic() > deadline:
-            return None
-        time.sleep(0.15)
-    return result
 
 
 def make_root(directory):
@@ -305,7 +297,7 @@ class Machine:
         shell('exec ip link set "$1" up', self.name)
         self.supervisor.boot()
         self.is_on = True
-        wait_for(1, lambda: self.runs_etcd() or not self.supervisor.is_wanted())
+        self.supervise()
 
     def power_off(self):
         self.is_on = False
@@ -314,7 +306,7 @@ class Machine:
             if not machine.is_on:
                 machine.supervisor.send_signal(signal.SIGKILL)
         self.supervise()
-        check(wait_for(60, self.supervisor.has_halted), f"etcd on {self.name} does not end")
+        wait_until(f"etcd on {self.name} to end", self.supervisor.has_halted)
         shell('exec ip link set "$1" down', self.name)
 
     def wipe(self):
@@ -456,21 +448,48 @@ class Rack:
         return [machine for machine, position in self._positions().items()
                 if position and position[0] == position[1]]
 
-    def settle(self, seconds=6):
-        """Lets crashes, elections and joins happen. Returns early if no more are expected."""
-        start = time.monotonic()
+    def observe(self, seconds, condition=lambda: None):
+        """Watches for something that may never happen, such as an election.
 
-        def is_settled():
+        Returns the first true result, or None once every member has slept or computed for that long,
+        so that its timers have fired. Time in which it waits for a processor or a disk does not count.
+        """
+        own_time = dict.fromkeys(self.machines, 0.0)
+        cpu_time = {machine: machine.supervisor.read_load()[1] for machine in self.machines}
+        start = last = time.monotonic()
+        while not (result := condition()):
+            if min(own_time.values()) >= seconds:
+                return None
+            check(last - start < seconds + PATIENCE, "timed out waiting for etcd to get a processor")
+            time.sleep(0.15)
+            now = time.monotonic()
+            for machine in self.machines:
+                sleeps, used = machine.supervisor.read_load()
+                own_time[machine] += now - last if sleeps else max(0, used - cpu_time[machine])
+                cpu_time[machine] = used
+            last = now
+        return result
+
+    def _let_elect(self, seconds):
+        def have_leader():
             positions = list(self._positions().values())
             members = {position[0] for position in positions if position}
-            if positions and all(position and position[1] in members for position in positions):
-                return True
-            is_minority = 2 * len(positions) <= len(self.machines)
-            return is_minority and time.monotonic() - start > 2.5
+            return positions and all(position and position[1] in members for position in positions)
 
-        time.sleep(0.3)
-        wait_for(seconds, is_settled)
-        if any(machine.supervisor.is_busy() for machine in self.machines):
-            wait_for(60, lambda: not any(each.supervisor.is_busy() for each in self.machines))
-            start = time.monotonic()
-            wait_for(seconds, is_settled)
+        def is_minority():
+            return 2 * sum(machine.runs_etcd() for machine in self.machines) <= len(self.machines)
+
+        if not self.observe(ELECTION_SECONDS, have_leader):
+            self.observe(seconds - ELECTION_SECONDS, lambda: is_minority() or have_leader())
+
+    def settle(self, seconds=6):
+        """Lets crashes, elections and joins happen. Returns early if no more are expected."""
+        def is_busy():
+            return any(machine.supervisor.is_busy() for machine in self.machines)
+
+        self.supervise()
+        self.observe(0.3)
+        self._let_elect(seconds)
+        if is_busy():
+            wait_until("the platform to finish its change", lambda: not is_busy())
+            self._let_elect(seconds)

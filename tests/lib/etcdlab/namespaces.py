@@ -7,7 +7,7 @@ import subprocess
 
 from . import LabError, Skipped
 
-MOUNT, NETWORK = 0x00020000, 0x40000000
+MOUNT, NETWORK, TIME = 0x00020000, 0x40000000, 0x00000080
 REQUIRED = "ETCD_RESCUE_REQUIRE_PRIVILEGES"
 
 _libc = ctypes.CDLL(None, use_errno=True)
@@ -25,6 +25,13 @@ def unshare(kinds):
 
 def enter(file, kind):
     _check(_libc.setns(file.fileno(), kind))
+
+
+def add_uptime(seconds):
+    """Processes that start from now on see a machine that has booted so much earlier."""
+    unshare(TIME)
+    with open("/proc/self/timens_offsets", "w", encoding="ascii") as offsets:
+        offsets.write(f"monotonic {seconds} 0\n")
 
 
 @functools.cache

@@ -23,7 +23,8 @@ from .client import EtcdClient, EtcdError
 PORT_BLOCK = 16
 PORT_FIRST, PORT_LAST = 20000, 24992
 
-# For members that lead alone or nearly so: nobody has to be waited for, and the election after a start takes 0.3 s, not 2.
+# The election after a start then takes 0.3 s instead of 2. Use it only for a member that starts alone:
+# on a busy machine, several such members keep losing their leader.
 QUICK_ELECTIONS = ("--heartbeat-interval=20", "--election-timeout=200")
 
 _running = []

@@ -168,6 +168,17 @@ class Supervisor:
         """Ends the current back-off."""
         self._hurry.touch()
 
+    def read_load(self):
+        """Returns whether all of etcd's threads sleep, and the seconds of CPU time that they have had."""
+        etcd = self.etcd
+        try:
+            threads = pathlib.Path(f"/proc/{innermost_process(etcd)}/task").iterdir() if etcd else ()
+            rows = [(thread / "stat").read_text().rpartition(") ")[2].split() for thread in threads]
+        except OSError:  # It has just ended.
+            rows = []
+        ticks = sum(int(row[11]) + int(row[12]) for row in rows)
+        return all(row[0] not in "RD" for row in rows), ticks / os.sysconf("SC_CLK_TCK")
+
     def send_signal(self, number):
         etcd = self.etcd
         if not etcd:

@@ -232,7 +232,8 @@ def compacted_history(bench, version):
     size = bench.random.choice((1, 1, 1, 3))
     cluster = Cluster(bench.work, versions.program(version, "etcd"), {
         "quota-backend-bytes": QUOTA, "bcrypt-cost": 4,
-        "snapshot-count": bench.random.choice((40, 100000)), **QUICK_ELECTIONS}, is_aged=False)
+        "snapshot-count": bench.random.choice((40, 100000)),
+        **(QUICK_ELECTIONS if size == 1 else {})}, is_aged=False)
     # A long interval leaves everything after the last explicit commit in the WAL only.
     cluster.flags["backend-batch-interval"] = bench.random.choice(("1h", "1h", "100ms"))
     member, *_ = cluster.start(size)

@@ -23,8 +23,6 @@ LEASE, LEASE_TTL = 4711, 315360000
 USER = ("root", "secret")
 QUOTA = 3 << 20
 PAGE = 4096
-# They vote on a busy machine: not as quickly as members that lead alone.
-FLAGS = ("--heartbeat-interval=50", "--election-timeout=500")
 CAMPAIGNS = re.compile(r"became (pre-)?candidate")
 
 
@@ -49,7 +47,7 @@ class Node:
     def flags(self, data_dir):
         return ["--name=" + self.name, "--data-dir=" + data_dir, "--listen-peer-urls=" + self.peer,
                 "--initial-advertise-peer-urls=" + self.peer, "--listen-client-urls=" + self.url, "--advertise-client-urls=" + self.url,
-                "--initial-cluster=" + self.cluster, "--initial-cluster-state=" + self.state, *FLAGS,
+                "--initial-cluster=" + self.cluster, "--initial-cluster-state=" + self.state,
                 *("--%s=%s" % flag for flag in {**self.past.flags, **self.more}.items())]
 
     def start(self, *more):

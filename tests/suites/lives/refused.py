@@ -124,7 +124,8 @@ class History:
 def start(bench, version, name, data_dir, port, cluster=""):
     urls = ["http://127.0.0.1:%d" % (port + step) for step in (0, 1)]
     flags = ["--name=" + name, "--data-dir=" + data_dir, "--listen-client-urls=" + urls[0], "--advertise-client-urls=" + urls[0], "--listen-peer-urls=" + urls[1],
-             "--initial-advertise-peer-urls=" + urls[1], "--initial-cluster=" + (cluster or "%s=%s" % (name, urls[1])), *process.QUICK_ELECTIONS]
+             "--initial-advertise-peer-urls=" + urls[1], "--initial-cluster=" + (cluster or "%s=%s" % (name, urls[1])),
+             *(() if "," in cluster else process.QUICK_ELECTIONS)]
     etcd = process.Etcd(versions.program(version, "etcd"), flags, bench.path(name + ".log"))
     etcd.start()
     return etcd

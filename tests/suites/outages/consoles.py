@@ -5,7 +5,6 @@ import re
 import time
 
 from etcdlab import recording
-from etcdlab.machines import wait_for
 from faults import has_leader, junk, remove_force_flag
 from meanwhile import Undisturbed
 from terminal import Terminal
@@ -165,10 +164,10 @@ class Consoles:
         machines = [machine for machine in machines if machine.is_on and not _works(machine)]
         if not machines:
             return False
+        began = time.monotonic()
         for machine in machines:
             self.tried_to_start.add(machine)
             self.type(machine, machine.supervisor.start_command())
-        began = time.monotonic()
         self.let_settle("starting etcd on " + " ".join(machine.name for machine in machines))
         started = (machine for machine in machines if machine.supervisor.started_at > began - 1)
         return self.serves or any(map(keeps_running, started))
@@ -198,7 +197,8 @@ class Consoles:
 
     def wait(self, machine):
         machine.supervisor.hurry()  # in place of waiting for the back-off
-        time.sleep(2)
+        machine.supervise()
+        self.rack.observe(CRASH_SECONDS)
         self.let_settle("waiting on " + machine.name)
 
     def repair_network(self):
@@ -211,7 +211,7 @@ class Consoles:
         for machine in filtered:
             machine.open_firewall()
         # The members reconnect only when their earlier attempts have timed out.
-        wait_for(8, lambda: all(has_leader(each) for each in filtered if each.runs_etcd()))
+        self.rack.observe(8, lambda: all(has_leader(each) for each in filtered if each.runs_etcd()))
         self.let_settle("repairing the network")
         return True
 
@@ -234,5 +234,4 @@ def keeps_running(machine):
     etcd = supervisor.etcd
     if etcd is None:
         return False
-    time.sleep(max(0, supervisor.started_at + CRASH_SECONDS - time.monotonic()))
-    return supervisor.etcd is etcd
+    return not machine.rack.observe(CRASH_SECONDS, lambda: supervisor.etcd is not etcd)

@@ -8,9 +8,10 @@ import damage
 import founding
 import restores
 from etcdlab import LabError, aging, folder
-from etcdlab.machines import SUBNET, wait_for
+from etcdlab.machines import SUBNET
 from etcdlab.platforms.base import Platform
 from etcdlab.supervisors import DATA
+from etcdlab.waiting import wait_until
 from judge import traces_in
 from plans import PARTITIONS, RESTORES
 
@@ -57,7 +58,7 @@ def _change_members(leader, method, body):
         return len(leader.client.member_list()) not in (0, before)
 
     # A leader that removes itself may exit before it responds.
-    return bool(wait_for(PATIENCE, lambda: has_changed() or not leader.runs_etcd()))
+    return bool(leader.rack.observe(PATIENCE, lambda: has_changed() or not leader.runs_etcd()))
 
 
 def _apply_by_mistake(machine):
@@ -81,7 +82,7 @@ def _promote(learner):
 
     if not learner.supervisor.is_wanted():
         learner.supervisor.set_wanted(True)
-    return bool(wait_for(PATIENCE, is_voter))
+    return bool(learner.rack.observe(PATIENCE, is_voter))
 
 
 def _leads_in_term(machine):
@@ -97,8 +98,9 @@ def _reach_term_of_others(machine):
     Two leaders of one term ignore each other. With different terms, timing decides which gives way.
     """
     others = [each for each in machine.rack.machines if each is not machine]
-    wanted = wait_for(PATIENCE, lambda: next(filter(None, map(_leads_in_term, others)), None))
-    while (term := wait_for(PATIENCE, lambda: _leads_in_term(machine))) and term < (wanted or 0):
+    observe = machine.rack.observe
+    wanted = observe(PATIENCE, lambda: next(filter(None, map(_leads_in_term, others)), None))
+    while (term := observe(PATIENCE, lambda: _leads_in_term(machine))) and term < (wanted or 0):
         machine.power_off()
         machine.power_on()
     return wanted is not None and term == wanted
@@ -180,8 +182,7 @@ class Faults:
                 machine.cut_off(others)
             else:
                 machine.block_peer_port()
-        wait_for(PATIENCE, lambda: not any(map(has_leader, minority)))
-        return True
+        return bool(self._rack.observe(PATIENCE, lambda: not any(map(has_leader, minority))))
 
     def _intervene(self, name, machine):
         match name:
@@ -195,7 +196,7 @@ class Faults:
                 return self._clients.write_to(machine, BUSY_WRITES)
             case "started":
                 machine.supervisor.set_wanted(True)
-                return bool(wait_for(PATIENCE, machine.runs_etcd))
+                return bool(self._rack.observe(PATIENCE, machine.runs_etcd))
         was_filtered = machine.is_filtered
         machine.open_firewall()
         return was_filtered
@@ -257,13 +258,13 @@ class Faults:
         for name, machine in faults:
             if machine in restarting:
                 machine.power_on()
-            if name in ("forced", "flag-left"):
-                wait_for(PATIENCE if machine.runs_etcd() else 0, machine.client.leads)
+            if name in ("forced", "flag-left") and machine.runs_etcd():
+                has_struck &= bool(self._rack.observe(PATIENCE, machine.client.leads))
             if name == "forced":
                 remove_force_flag(machine)
         first = self._rack.machines[0]
         if ("emptied", first) in faults and first.supervisor.grows:
-            wait_for(PATIENCE, lambda: not _awaits_snapshot(first))
+            wait_until("the leader's snapshot", lambda: not _awaits_snapshot(first))
         for machine in returning:
             machine.power_on()
         return has_struck

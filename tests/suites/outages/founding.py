@@ -3,14 +3,10 @@
 import shutil
 
 from etcdlab import LabError, aging, check, folder, versions
-from etcdlab.machines import initial_cluster, shell, wait_for
+from etcdlab.machines import initial_cluster, shell
+from etcdlab.waiting import wait_until
 
-PATIENCE = 150  # seconds
 SMALL_QUOTA = 1 << 20
-
-
-def require(what, condition):
-    check(wait_for(PATIENCE, condition), "timed out waiting for " + what)
 
 
 def earlier_copy(machine):
@@ -43,7 +39,7 @@ def make_leader(machine):
             leader.client.ask("maintenance/transfer-leadership",
                               {"targetID": machine.client.member_id()})
         return machine.client.leads()
-    require("a transfer of leadership", transfer)
+    wait_until("a transfer of leadership", transfer)
 
 
 def _start_from_a_snapshot(founders, clients):
@@ -51,7 +47,7 @@ def _start_from_a_snapshot(founders, clients):
     first = founders[0]
     first.configure([first], "new")
     first.power_on()
-    require("the first writes", lambda: clients.write(30) and first.client.has_committed())
+    wait_until("the first writes", lambda: clients.write(30) and first.client.has_committed())
     first.power_off()
     snapshot = shutil.copy(first.data / "member/snap/db", first.rack.directory / "first.db")
     for machine in founders:
@@ -74,10 +70,10 @@ def _join(machine, members):
         listed = first.member_list()
         return listed and not any(member.get("isLearner") for member in listed)
 
-    require("a new member", add)
+    wait_until("a new member", add)
     machine.configure(members, "existing")
     machine.power_on()
-    require("a promotion", promote)
+    wait_until("a promotion", promote)
 
 
 def _start_members(plan, rack, clients):
@@ -90,7 +86,7 @@ def _start_members(plan, rack, clients):
         machine.power_on()
     for count in range(len(founders), len(machines)):
         _join(machines[count], machines[:count + 1])
-    require("all members", lambda: all(each.client.accepts("probe") for each in machines))
+    wait_until("all members", lambda: all(each.client.accepts("probe") for each in machines))
     for machine in founders:
         machine.configure(founders, "existing" if plan.kind == "existing" else "new")
     for machine in machines:
@@ -99,7 +95,7 @@ def _start_members(plan, rack, clients):
 
 def _age(leader, clients):
     """Afterwards, the first keys are in the databases but in no WAL."""
-    require("the first writes", lambda: clients.write(30))
+    wait_until("the first writes", lambda: clients.write(30))
     try:
         with leader.open_pipeline() as pipeline:
             aging.age(pipeline, [(each.data / "member/wal", each.data / "member/snap")
@@ -128,14 +124,14 @@ def found_cluster(plan, rack, clients, chance):
     _start_members(plan, rack, clients)
     leader = chance.choice(rack.machines)
     make_leader(leader)
-    require("a status", lambda: _count_probes(rack.machines[0], clients))
+    wait_until("a status", lambda: _count_probes(rack.machines[0], clients))
     if plan.history == "aged":
         _age(leader, clients)
-    require("writes", lambda: clients.write(40))
-    require("commits", lambda: all(each.client.accepts("probe") and each.client.has_committed()
-                                   for each in rack.machines))
+    wait_until("writes", lambda: clients.write(40))
+    wait_until("commits", lambda: all(each.client.accepts("probe") and each.client.has_committed()
+                                      for each in rack.machines))
     for machine in map(rack.find, plan.members_with("rollback", "restored")):
         folder.copy_folder(machine.data / "member", earlier_copy(machine))
     if plan.has_backup:
         _save_backup(rack.machines[0])
-    require("writes", lambda: clients.write(15))
+    wait_until("writes", lambda: clients.write(15))

@@ -5,7 +5,6 @@ import dataclasses
 
 from clients import PREFIX, VALUE
 from damage import used_part
-from etcdlab.machines import wait_for
 
 PATIENCE = 60  # seconds
 
@@ -52,7 +51,7 @@ def _is_whole(rack):
 
 def becomes_whole(rack):
     """Returns whether all machines, and only they, are voters with equal hashes."""
-    return bool(wait_for(PATIENCE, lambda: _is_whole(rack)))
+    return bool(rack.observe(PATIENCE, lambda: _is_whole(rack)))
 
 
 def read_served(rack, expects_leader):
@@ -60,7 +59,7 @@ def read_served(rack, expects_leader):
     def read():
         found = [leader.client.read_prefix(PREFIX) for leader in rack.leaders()]
         return [keys for keys in found if keys is not None]
-    return max(wait_for(PATIENCE if expects_leader else 0, read) or [], key=len, default=None)
+    return max(rack.observe(PATIENCE if expects_leader else 0, read) or [], key=len, default=None)
 
 
 @dataclasses.dataclass

@@ -16,6 +16,7 @@ from consoles import Consoles
 from etcdlab import LabError, platforms, recording, versions
 from etcdlab.machines import Rack
 from etcdlab.supervisors import Kubelet, Systemd
+from etcdlab.waiting import wait_until
 from faults import Faults
 from meanwhile import Meanwhile
 from person import Operator
@@ -123,7 +124,7 @@ def _play_eventful(rack, plan, clients, chance, backup, recorded):
             return {**result, "fails_at_reboot": True}
         if outage.events:
             clients.forget_all_but(served)
-            founding.require("writes", lambda: clients.write(15))
+            wait_until("writes", lambda: clients.write(15))
             served, following = _play_interrupted(rack, outage, clients, chance, backup, recorded)
             result = results.combine(result, following)
     return result

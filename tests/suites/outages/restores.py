@@ -6,6 +6,7 @@ import shutil
 import founding
 from etcdlab import check
 from etcdlab.supervisors import DATA
+from etcdlab.waiting import wait_until
 from judge import find_lost, traces_in
 
 BACKUP = "/root/wanted.db"
@@ -46,7 +47,7 @@ def restore(rack, clients, fault, machines):
             founding.restore(backup, machine, members)
     for machine in machines:
         machine.supervisor.set_wanted(True)
-    founding.require("the restored cluster", lambda: all(each.client.serves() for each in machines))
+    wait_until("the restored cluster", lambda: all(each.client.serves() for each in machines))
     old_disks = {each.name: traces_in(each.data.glob("member/*/*"), clients)
                  for each in rack.machines if each not in machines}
     return Restore(traces_in([backup], clients), clients.serial, old_disks)

@@ -9,7 +9,7 @@ import subprocess
 
 from bench import check, versions
 from etcdlab import namespaces
-from etcdlab.cluster import QUICK_ELECTIONS, Cluster
+from etcdlab.cluster import Cluster
 
 
 def become_docker_host(members):
@@ -36,7 +36,7 @@ def one_machine(bench):
         check(not re.search(r"\bon m\d: |other etcd", done.stdout), "a member is taken to be elsewhere: " + done.stdout)
         return done.stdout
 
-    with Cluster(bench.work, versions.program(versions.newest("3.6"), "etcd"), QUICK_ELECTIONS) as cluster:
+    with Cluster(bench.work, versions.program(versions.newest("3.6"), "etcd")) as cluster:
         become_docker_host(cluster.create_members(3))
         first, survivor, third = cluster.start(3)
         cluster.write("first", 5, survivor)

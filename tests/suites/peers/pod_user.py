@@ -3,7 +3,7 @@
 import functools
 
 from bench import check, folder, versions
-from etcdlab.cluster import QUICK_ELECTIONS, Cluster
+from etcdlab.cluster import Cluster
 
 AS_POD_USER = ("setpriv", "--reuid=1001", "--regid=1001", "--clear-groups", "--pdeathsig=keep")
 STRATEGIES = ("force-new-cluster", "restore")
@@ -13,7 +13,7 @@ find "$1" -type d -exec chmod g+s {} +"""
 
 def fs_group(bench, version):
     """Both strategies are applied and undone. Then etcd serves the result of one, as that user."""
-    cluster = Cluster(bench.work, versions.program(version, "etcd"), QUICK_ELECTIONS)
+    cluster = Cluster(bench.work, versions.program(version, "etcd"))
     cluster.start(3)
     survivor = cluster.find_leader()
     cluster.write("first", 30, survivor)

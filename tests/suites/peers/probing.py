@@ -89,7 +89,7 @@ def slow_member(bench, version):
 def unix_sockets(bench, version):
     """The members talk through Unix sockets."""
     os.chdir(bench.path())
-    servers = start_members(bench, version, ["unix://m%d:2380" % number for number in range(3)], lambda url: url, *process.QUICK_ELECTIONS)
+    servers = start_members(bench, version, ["unix://m%d:2380" % number for number in range(3)], lambda url: url)
     done = bench.rescue.run("apply", bench.path("m0"), "--yes")
     check(done.status == 7 and servers[0].process.poll() is None and not re.search("is not (this member's )?etcd", done.stderr), done.describe())
     for server in servers[1:]:

@@ -5,9 +5,8 @@ import os
 import signal
 import socket
 import subprocess
-import time
 
-from etcdlab import check, versions
+from etcdlab import check, namespaces, versions
 from etcdlab.waiting import wait_until
 from lab import UNIT, write_file
 from scene import expect, scene, since
@@ -119,7 +118,7 @@ def nothing_starts_etcd(lab):
         "volumes": [volume]}}))
     expect(lab, "stopped", names="wait for etcd", is_silent=True)
     lab.shell("find /var/lib/etcd /etc/kubernetes -exec touch -d '1 hour ago' {} +")
-    time.sleep(max(0, 400 - time.monotonic()))  # kubelet gets five minutes after a boot too.
+    namespaces.add_uptime(400)  # kubelet gets five minutes after a boot too.
     expect(lab, "pod-not-started", names="systemctl restart kubelet")
     lab.shell("rm -r /var/lib/etcd /etc/kubernetes")
 

@@ -9,8 +9,8 @@ import subprocess
 import time
 
 from .. import versions
-from ..machines import wait_for
 from ..supervisors import BACK_OFF_SECONDS, RESTART_SECONDS, Supervisor, innermost_process
+from ..waiting import wait_until
 from . import logs
 from .containers import ControlGroups
 from .membership import MemberApi
@@ -128,13 +128,13 @@ class Platform(Supervisor):
     def start(self):
         self.set_wanted(True)
         self.hurry()
-        wait_for(10, lambda: not self._hurry.exists())
+        wait_until("the start of etcd", lambda: not self._hurry.exists())
 
     def stop(self):
         self.set_wanted(False)
         self.hurry()
         # The second tick begins after a start that was under way.
-        wait_for(60, lambda: not self._hurry.exists() and not self.etcd)
+        wait_until("etcd to stop", lambda: not self._hurry.exists() and not self.etcd)
 
     def start_command(self):
         return "systemctl start " + self.unit

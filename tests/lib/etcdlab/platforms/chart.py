@@ -6,8 +6,8 @@ import re
 import shutil
 import uuid
 
-from .. import check
-from ..machines import SUBNET, shell, wait_for
+from ..machines import SUBNET, shell
+from ..waiting import wait_until
 from . import cluster_dns, logs
 from .base import Platform, Waiting, as_variables
 from .containers import LAB, Container, identifier, make_network, pod_group
@@ -93,7 +93,7 @@ class Chart(Platform):
         self._create_pod()
 
     def take_over(self):
-        check(wait_for(60, self._store_id), "the member has no ID")
+        wait_until("the member's ID", self._store_id)
         super().take_over()
 
     def reinstall(self):

@@ -10,7 +10,8 @@ import shutil
 import tempfile
 
 from .. import LabError, namespaces, versions
-from ..machines import ENVIRONMENT, make_root, shell, wait_for
+from ..machines import ENVIRONMENT, make_root, shell
+from ..waiting import wait_until
 
 LAB = "/run/lab"  # on each machine, for the files that only the simulation needs
 
@@ -46,7 +47,7 @@ class ControlGroups:
             self._group = pathlib.Path(tempfile.mkdtemp(prefix="rack-", dir=top / own.strip()))
         except (LabError, OSError) as error:
             raise namespaces.lack_of_privileges("control groups cannot be created here") from error
-        rack.cleanup.callback(wait_for, 30, self._remove)
+        rack.cleanup.callback(wait_until, "the control groups to become empty", self._remove)
 
     def give_to(self, machine):
         """The machine moves this mount to /sys/fs/cgroup when it boots."""

@@ -4,7 +4,6 @@ import shlex
 import shutil
 import time
 
-from ..machines import wait_for
 from ..supervisors import tls_files
 from . import logs, static_pods
 from .base import Platform, as_variables, as_words, without
@@ -180,7 +179,7 @@ class OpenShift(Platform):
     def replace(self):
         """The operator removes the member, and a new machine gets the old name and address."""
         self.stop()
-        cluster = wait_for(10, lambda: max(
+        cluster = self.rack.observe(10, lambda: max(
             filter(MemberApi.has_quorum, map(MemberApi, self.others())), default=None,
             key=lambda each: len(each.members())))
         if cluster and (member := cluster.member_at(self.machine.peer_url)):

@@ -4,10 +4,10 @@ import re
 import secrets
 import time
 
-from .. import check, versions
+from .. import versions
 from ..client import unb64
 from ..gateway import encode
-from ..machines import wait_for
+from ..waiting import wait_until
 from ..supervisors import tls_files
 from . import logs, static_pods
 from .base import INITIAL_FLAGS, Platform, Waiting, without
@@ -79,7 +79,7 @@ class Server(Platform):
         self.machine.write(self.configuration, "".join(line + "\n" for line in lines))
 
     def take_over(self):
-        check(wait_for(60, self._register), "the node cannot register")
+        wait_until("the node to register", self._register)
         super().take_over()
 
     def reinstall(self):

@@ -1,16 +1,15 @@
 """The StatefulSet `etcd` with its headless Service, and kubectl. Pod N runs on machine N + 1."""
 
 import json
-import time
 
-from ..machines import wait_for
+from ..waiting import wait_until
 from .cluster_dns import ClusterDns
 from .stand_ins import Failure, NotSimulated, split_options
 
 DOMAIN = "etcd-headless.default.svc.cluster.local"
 OPTIONS_WITH_VALUE = ("-n", "--namespace", "-p", "-c", "-o", "--replicas", "--type")
 KINDS = {"sts": "statefulset", "statefulsets": "statefulset", "pods": "pod", "po": "pod"}
-DELETION_SECONDS = 30
+READY_SECONDS = 30
 
 
 class StatefulSet:
@@ -94,11 +93,11 @@ class StatefulSet:
 
     def _wait_for_workers(self):
         """kubectl would return at once, but a person takes longer to type the next command."""
-        time.sleep(0.3)
-        wait_for(DELETION_SECONDS, lambda: all(each.is_in_step() for each in self.workers()))
+        self._rack.supervise()
+        wait_until("the pods to follow the StatefulSet", lambda: all(each.is_in_step() for each in self.workers()))
 
     def _wait_until_ready(self, workers):
-        if not wait_for(DELETION_SECONDS, lambda: all(each.is_ready() for each in workers)):
+        if not self._rack.observe(READY_SECONDS, lambda: all(each.is_ready() for each in workers)):
             raise Failure("timed out waiting for the condition")
 
     def _delete_claims(self, names, do_wait):

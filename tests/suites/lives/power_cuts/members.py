@@ -4,9 +4,9 @@ import re
 import shutil
 import signal
 
-from etcdlab import LabError, check
+from etcdlab import check
 from etcdlab.client import EtcdError
-from etcdlab.machines import wait_for
+from etcdlab.waiting import wait_until
 
 HASTY = ("--heartbeat-interval=10", "--election-timeout=100")
 PATIENT = ("--heartbeat-interval=200", "--election-timeout=2000")  # for three on a busy machine
@@ -25,7 +25,7 @@ def kill(machine):
     machine.client.close()
     machine.supervisor.send_signal(signal.SIGKILL)
     machine.supervisor.set_wanted(False)
-    check(wait_for(20, lambda: not machine.runs_etcd()), f"etcd on {machine.name} does not end")
+    wait_until(f"etcd on {machine.name} to end", lambda: not machine.runs_etcd())
     machine.configure(machine.rack.machines, "new")
 
 
@@ -39,8 +39,7 @@ def wait_until_serving(machine, seconds=60):
         except (OSError, EtcdError):
             return False
 
-    if not wait_for(seconds, serves):
-        raise LabError("etcd does not serve")
+    wait_until("etcd to serve", serves, seconds)
     machine.client.timeout = 60
 
 
