@@ -2,13 +2,13 @@
 was reached, `undo` gives back every byte. (What fails on a data directory is the torture tier's.)"""
 
 import collections
+import re
 import struct
 
 from bench import check, differences, fingerprints, read_fingerprints
 from etcdlab.syscalls import CALL
 
 MOMENTS = 3  # of each kind in a run; the seed is in the case's name
-WRITABLE_SECONDS = 2, 3, 4  # the disk itself is opened after some 2.4
 CALLS = ["openat2", "pwrite64", "fsync", "ioctl", "mount", "fsopen", "fsconfig", "fsmount", "move_mount", "umount2", "pread64"]
 FAULTS = ["error=EIO:when={}", "error=EIO:when={}+", "signal=KILL:when={}"]
 FLUSH, FUA, DISCARD, MARK = 1, 2, 4, 8  # what the kernel's log-writes target calls its entries (Documentation: dm-log-writes)
@@ -20,6 +20,22 @@ TAKE_BACK = """
 for place in /run/etcd-rescue/*; do umount "$place"; rmdir "$place"; done
 dmsetup remove_all
 for again in 1 2; do step undo%s-$again "$PROGRAM" undo --yes --disk %s --secret "$SECRET"; done
+"""
+# strace stops apply at one of its writes, and the disk's table is replaced before it continues.
+FAIL_FROM_WRITE = """
+table="0 $(blockdev --getsz /dev/ubda) flakey /dev/ubda 0"
+dmsetup create flakey --table "$table 1 0" || exit 1
+step at{number} strace -f -y -s 0 -o /run/trace{number} -e trace=pwrite64,fsync \\
+  -e inject=pwrite64:signal=STOP:when={number} \\
+  "$PROGRAM" apply --yes --disk /dev/mapper/flakey --secret "$SECRET" &
+until stopped=$(grep -sm 1 'stopped by SIGSTOP' /run/trace{number}); do
+  kill -0 $! || exit 1
+  sleep 0.2
+done
+dmsetup load flakey --table "$table 0 1 1 error_writes" && dmsetup resume --nolockfs flakey || exit 1
+kill -CONT "${{stopped%% *}}"
+wait
+cp /run/trace{number} "$WORK"
 """
 
 
@@ -101,16 +117,42 @@ step whole """ + APPLY % "/dev/mapper/logged" + "dmsetup remove logged || exit 1
     return "%d cuts in %d writes" % (MOMENTS, len(writes))
 
 
+def _numbered_writes(trace):
+    """Returns {number: file name} of the writes to the disk itself, which is mounted after the rehearsal."""
+    writes, number = {}, 0
+    for line in trace.splitlines():
+        if re.match(r"\d+ +(move_)?mount\(", line):
+            writes.clear()
+        elif written := re.match(r"\d+ +pwrite64\(\d+<[^>]*/([^>]*)>", line):
+            number += 1
+            writes[number] = written[1]
+    return writes
+
+
 def failing_writes(bench):
-    """From some second on the disk takes no more writes; then it does again."""
+    """The disk rejects all writes from one of apply's on: in the undo journal, in etcd's files, or at the journal's end."""
+    def read(name):
+        with open(bench.path(name), errors="replace") as file:
+            return file.read()
+
     image = bench.disk("disk.img", integrity=False)
-    steps = bench.guest(fingerprints("before", "/dev/ubda") + "modprobe --dirname /run/uml dm-flakey\n" + "".join(f"""
-dmsetup create flakey --table "0 $(blockdev --getsz /dev/ubda) flakey /dev/ubda 0 {good} 600 1 error_writes" || exit 1
-step at{good} """ + APPLY % "/dev/mapper/flakey" + TAKE_BACK % (good, "/dev/ubda") + fingerprints(f"after{good}", "/dev/ubda")
-        for good in WRITABLE_SECONDS), image)
-    for good in WRITABLE_SECONDS:
-        step = steps[f"at{good}"]
+    bench.guest(fingerprints("before", "/dev/ubda")
+                + 'step whole strace -f -y -s 0 -o "$WORK/trace" -e trace=pwrite64,mount,move_mount ' + APPLY % "/dev/ubda",
+                bench.copy(image, "counted.img"))["whole"].expect(0)
+    writes = _numbered_writes(read("trace"))
+    in_journal = [number for number, name in writes.items() if name.endswith(".journal")]
+    in_data = [number for number, name in writes.items() if name == "db" or name.endswith(".wal")]
+    chosen = [bench.random.choice(in_journal[:-1]), bench.random.choice(in_data), in_journal[-1]]
+    steps = bench.guest("modprobe --dirname /run/uml dm-flakey\n" + "".join(
+        FAIL_FROM_WRITE.format(number=number) + TAKE_BACK % (number, "/dev/ubda") + fingerprints(f"after{number}", "/dev/ubda")
+        for number in chosen), image)
+    for number in chosen:
+        step, what = steps[f"at{number}"], f"failing from write {number}, to {writes[number]}"
+        check(re.search(r"/%s>.* = -1 E(IO|ROFS)" % re.escape(writes[number]), read(f"trace{number}")),
+              f"{what}: that write was not interrupted")
+        check(step.status != 0, f"{what}: {step.describe()}")
         check("no file system" not in step.out + step.err, "the disk's ext4 is whole: " + step.describe())
         check(not step.left or "may still be open" in step.out + step.err, "left open without a word: " + step.describe())
-        _is_as_before(bench, good, steps, "no writes after %d s" % good)
-    return "exit status " + ", ".join(str(steps[f"at{good}"].status) for good in WRITABLE_SECONDS)
+        _is_as_before(bench, number, steps, what)
+    return "of %d writes: " % len(writes) + ", ".join(
+        f"exit {steps[f'at{number}'].status} at {writes[number]}" for number in chosen)
