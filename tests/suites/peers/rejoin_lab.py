@@ -12,7 +12,7 @@ import threading
 import time
 
 from bench import check, folder, versions
-from etcdlab import namespaces
+from etcdlab import durability, namespaces
 from etcdlab.client import EtcdClient, EtcdError, revision_of
 from etcdlab.cluster import Cluster, initial_cluster, make_certificates, tls_flags
 from etcdlab.supervised import SupervisedMember
@@ -64,7 +64,10 @@ class RejoiningMember(SupervisedMember):
         self.install()
 
     def run(self, *arguments, status=0, stdin="", **options):
-        words = self.command(self.cluster.bench.program, *arguments, **options)
+        """A successful rejoin must also have synced its changes."""
+        trace = self.root + ".trace"
+        tracer = durability.tracer(trace) if arguments[0] == "rejoin" and "--yes" in arguments else []
+        words = self.command(*tracer, self.cluster.bench.program, *arguments, **options)
         done = subprocess.run(words, input=stdin, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                               text=True, timeout=4 * SECONDS, check=False)
         done.said = " ".join((done.stdout + done.stderr).split())
@@ -72,6 +75,8 @@ class RejoiningMember(SupervisedMember):
         check(PASSWORD not in done.said, "the password was printed")
         expected = status if isinstance(status, tuple) else (status,)
         check(done.returncode in expected, "%s: exit %d: %s" % (self.name, done.returncode, done.said[-600:]))
+        if tracer and done.returncode == 0:
+            durability.check_trace(trace)
         return done
 
     def rejoin(self, *arguments, **options):
