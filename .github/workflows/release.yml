@@ -31,6 +31,7 @@ jobs:
         with:
           fetch-depth: 0  # the release notes come from the commits since the last tag
           persist-credentials: false
+      - run: tests/plain-build --syntax-only bookworm g++  # the oldest supported compiler
       - run: .github/build-release "$GITHUB_REF_NAME"
         env:
           IMAGE_KEY: ${{ secrets.IMAGE_KEY }}
