@@ -48,6 +48,12 @@ endif()
 
 add_subdirectory(checks/decisions)
 
+if(RESCUE_TESTS)
+  set(selection_test ${PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/checks/structure/selection_test.py)
+  add_labeled_test("tests: a new test changes no other" unit ${selection_test} Draws)
+  add_labeled_test("tests: one list names what CI leaves out" unit ${selection_test} LeftOut)
+endif()
+
 # What the tiers and bench/ run beside the program itself.
 add_executable(die-everywhere suites/peers/crash/die_everywhere.cc)
 target_link_libraries(die-everywhere PRIVATE lib_local test_support)

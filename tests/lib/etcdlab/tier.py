@@ -1,7 +1,8 @@
 """A tier: its cases are listed, and run one at a time or side by side. A tier's run-tier is this and a table of cases.
 
-The table is a list of groups, {name: function(bench)} each. A run draws one case of each group, and always has the cases of
-regressions.py; with --long it takes all. ETCD_RESCUE_SEED repeats a draw. Where cases are random, their own seed stands behind the name.
+The table is a list of groups, {name: function(bench)} each. A run draws one case of each group
+(selection.py), and --long takes all. ETCD_RESCUE_SEED repeats a draw. The name of a random case ends
+with its own seed.
 """
 
 import argparse
@@ -16,7 +17,7 @@ import tempfile
 import time
 import traceback
 
-from . import LabError, Skipped, container, folder, namespaces, network, process, regressions, versions
+from . import LabError, Skipped, container, folder, namespaces, network, process, selection, versions
 from .runner import Runner
 
 REPOSITORY = os.path.realpath(os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "..", ".."))
@@ -80,13 +81,19 @@ class Bench:
         return beside if os.path.exists(beside) else os.path.join(PROGRAMS, name)
 
     def once(self, name, make):
-        """A file or folder that several cases of a run need: make(path) is called by the first one that asks."""
+        """Returns the path of a file or directory that several cases share.
+
+        The first case that asks calls make(path). That has random numbers of its own, so that the
+        order of the cases does not matter.
+        """
         path = os.path.join(self.base, name)
         with open(path + ".lock", "w") as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)
             if not os.path.exists(path):
                 folder.remove_folder(path + ".new")
+                own, self.random = self.random, random.Random(name)
                 make(path + ".new")
+                self.random = own
                 os.rename(path + ".new", path)
         return path
 
@@ -126,6 +133,13 @@ def _keep_logs(work, target):
                 shutil.copyfile(path, kept)
 
 
+def _print_console(path):
+    """CI keeps only a test's output, so that must show where a virtual machine has stopped."""
+    if os.path.exists(path):
+        with open(path, errors="replace") as file:
+            print("The end of the console:\n" + file.read()[-8000:].replace("\x1b", "^["))
+
+
 def _exit_unless_safe(suite, name):
     try:
         if not namespaces.are_available():
@@ -151,6 +165,7 @@ def _run_one(options, make_bench, function, name, seed):
     except Exception as error:  # pylint: disable=broad-except
         if not isinstance(error, LabError):
             traceback.print_exc()
+        _print_console(bench.path("console.log"))
         _keep_logs(bench.work, os.path.join(options.work, "logs", name))
         print("%s: %s" % (type(error).__name__, error), flush=True)
         return 1
@@ -161,12 +176,12 @@ def _run_one(options, make_bench, function, name, seed):
     return 0
 
 
-def _generator(purpose):
-    """Returns random numbers that depend only on the purpose and on the seed of the run, which is printed if it is new."""
+def _run_seed():
+    """Returns the seed of the run, which is printed if it is new."""
     if not os.environ.get(SEED):
         os.environ[SEED] = str(random.SystemRandom().randrange(1 << 20))
         print("%s=%s" % (SEED, os.environ[SEED]), file=sys.stderr, flush=True)
-    return random.Random("%s %s" % (os.environ[SEED], purpose))
+    return os.environ[SEED]
 
 
 def _find(groups, name):
@@ -175,14 +190,15 @@ def _find(groups, name):
     stem, _, seed = name.rpartition("-")
     if stem in cases and seed.isdigit():
         return cases[stem], int(seed)
-    return (cases[name], _generator(name).randrange(1 << 20)) if name in cases else None
+    return (cases[name], selection.seed_of(_run_seed(), name)) if name in cases else None
 
 
-def _names(tier, groups, long, bench):
-    draw = _generator(tier)
-    groups = regressions.separate(tier, groups)
-    stems = [name for group in groups for name in (list(group) * bench.repeats if long else [draw.choice(list(group))])]
-    return ["%s-%d" % (stem, draw.randrange(1 << 20)) for stem in stems] if bench.seeded else stems
+def _names(groups, long, bench):
+    names = selection.choose(_run_seed(), groups, takes_all=long)
+    if not bench.seeded:
+        return names
+    return ["%s-%d" % (name, selection.seed_of(_run_seed(), name, repetition))
+            for name in names for repetition in range(bench.repeats if long else 1)]
 
 
 def _options(description, losses):
@@ -214,9 +230,9 @@ def main(description, make_bench, groups, fixture_cases=lambda folder: {}, losse
         parser.error("--record needs --case, and one of the suites outages and symptoms")
     if options.fixtures and (options.long or options.case):
         options.fixtures = os.path.abspath(options.fixtures)
-        groups = groups + [fixture_cases(options.fixtures)]
+        groups = groups + selection.one_group_each(fixture_cases(options.fixtures))
     if options.list:
-        print("\n".join(_names(tier, groups, options.long, make_bench)))
+        print("\n".join(_names(groups, options.long, make_bench)))
         return 0
     own_work = not options.work
     options.work = os.path.abspath(options.work or tempfile.mkdtemp(prefix="etcd-rescue-%s-" % tier))
@@ -241,7 +257,7 @@ def main(description, make_bench, groups, fixture_cases=lambda folder: {}, losse
     more = ["--fixtures", options.fixtures] + (["--keep"] if options.keep else []) + (["--long"] if options.long else [])
     runner = Runner(tier, os.path.join(options.work, "logs"), options.parallel, lambda name: [
         sys.executable, program, "--case", name, "--work", options.work, "--etcd-rescue", options.etcd_rescue, *more])
-    passed = runner.run(_names(tier, groups, options.long, make_bench))
+    passed = runner.run(_names(groups, options.long, make_bench))
     if losses:
         print(losses(options.work))
     print("suite %s: %.0f s" % (tier, time.monotonic() - started))

@@ -1,6 +1,7 @@
 """The etcds that are here: /usr/lib/etcd/VERSION/{etcd,etcdctl,etcdutl}. Debian's suites decide which, and they move: tests
 ask for a series, such as 3.5, and name the version that they got."""
 
+import functools
 import os
 import re
 
@@ -51,6 +52,16 @@ def missing_series():
 
 def all_versions():
     return [version for versions in by_series().values() for version in versions]
+
+
+def group(name, case, among=None, **arguments):
+    """Returns the group that runs case(bench, version, **arguments) with each version."""
+    return {"%s-%s" % (name, version): functools.partial(case, version=version, **arguments)
+            for version in (all_versions() if among is None else among)}
+
+
+def newest_of_each_series():
+    return [found[-1] for found in by_series().values()]
 
 
 def beside(version, step):

@@ -78,4 +78,4 @@ def the_debug_variant_cannot_unseal(bench):
                           credentials={vm.JOB_CREDENTIAL: tpm_job(bench, disk)})
 
 
-GROUPS = [{"debug-variant-cannot-unseal": the_debug_variant_cannot_unseal}]
+CASES = {"debug-variant-cannot-unseal": the_debug_variant_cannot_unseal}

@@ -48,6 +48,7 @@ def the_demonstration_passes_with_the_wizard(bench):
     return demo_cases.play_wizard(bench, [], operate, 0, "rescued: ")
 
 
-GROUPS = [
-    {"demonstration": the_demonstration_passes, "demonstration-wizard": the_demonstration_passes_with_the_wizard},
-]
+CASES = {
+    "demonstration": the_demonstration_passes,
+    "demonstration-wizard": the_demonstration_passes_with_the_wizard,
+}

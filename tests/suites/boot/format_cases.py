@@ -114,6 +114,9 @@ def a_missing_module_is_not_corruption(bench):
     return f"{len(expected)} refusals"
 
 
-GROUPS = [{"formats": lambda bench: supported_formats_work(bench, [*format_disks.NODES, *format_disks.BACKUPS]),
-           "formats-old-cpu": lambda bench: supported_formats_work(bench, ON_OLD_CPU, OLD_CPU),
-           "formats-missing-modules": a_missing_module_is_not_corruption, "token-pin": token_pin.a_wrong_pin_and_a_lockout_are_named}]
+CASES = {
+    "formats": lambda bench: supported_formats_work(bench, [*format_disks.NODES, *format_disks.BACKUPS]),
+    "formats-old-cpu": lambda bench: supported_formats_work(bench, ON_OLD_CPU, OLD_CPU),
+    "formats-missing-modules": a_missing_module_is_not_corruption,
+    "token-pin": token_pin.a_wrong_pin_and_a_lockout_are_named,
+}

@@ -200,7 +200,8 @@ def the_same_inputs_give_the_same_image(bench):
     return f"kernel image SHA-256 {digest(part('efi'))}"
 
 
-GROUPS = [
-    {"image-contents": the_image_holds_what_it_needs_and_no_more},
-    {"exports": exports_hold_the_image, "reproducible-build": the_same_inputs_give_the_same_image},
-]
+CASES = {
+    "image-contents": the_image_holds_what_it_needs_and_no_more,
+    "exports": exports_hold_the_image,
+    "reproducible-build": the_same_inputs_give_the_same_image,
+}

@@ -65,4 +65,4 @@ def only_a_good_disk_boots(bench):
     return f"the rescued disk serves {count} acknowledged writes; four bad disks fail, each for its own reason"
 
 
-GROUPS = [{"node-boots-only-from-a-good-disk": only_a_good_disk_boots}]
+CASES = {"node-boots-only-from-a-good-disk": only_a_good_disk_boots}

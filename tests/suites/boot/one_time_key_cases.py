@@ -136,5 +136,8 @@ def by_the_client_through_ssh(bench):
     return f"{len(record)} bytes crossed without a secret or key; {bench.boot_node(image, secret)}"
 
 
-GROUPS = [{"encrypted-in-the-wizard": in_the_wizard, "encrypted-at-a-jobs-prompt": at_a_jobs_prompt},
-          {"rescue-through-ssh": by_the_client_through_ssh}]
+CASES = {
+    "encrypted-in-the-wizard": in_the_wizard,
+    "encrypted-at-a-jobs-prompt": at_a_jobs_prompt,
+    "rescue-through-ssh": by_the_client_through_ssh,
+}

@@ -131,10 +131,12 @@ def a_new_pin_is_typed_twice(bench):
 
 
 # Who may unseal: each run looks at it from another side.
-GROUPS = [
-    {"tpm-other-builders-image": another_builders_image_cannot_unseal, "tpm-addon-on-esp": an_addon_on_the_esp_cannot_unseal,
-     "tpm-new-pin": a_new_pin_is_typed_twice},
-    {"wrong-secret-stays-on-screen": a_wrong_secret_stays_on_the_screen},
-    {"too-little-memory-bios": too_little_memory_is_said, "bios-without-prompt": the_bios_loader_offers_no_prompt},
-    {"secure-boot-refuses-unsigned": unsigned_is_refused},
-]
+CASES = {
+    "tpm-other-builders-image": another_builders_image_cannot_unseal,
+    "tpm-addon-on-esp": an_addon_on_the_esp_cannot_unseal,
+    "tpm-new-pin": a_new_pin_is_typed_twice,
+    "wrong-secret-stays-on-screen": a_wrong_secret_stays_on_the_screen,
+    "too-little-memory-bios": too_little_memory_is_said,
+    "bios-without-prompt": the_bios_loader_offers_no_prompt,
+    "secure-boot-refuses-unsigned": unsigned_is_refused,
+}

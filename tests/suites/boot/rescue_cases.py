@@ -140,9 +140,10 @@ def a_snapshot_in_an_object_store_is_restored(bench):
     return words
 
 
-GROUPS = [
-    {"secure-boot-vhd-nvme-tpm": with_secure_boot_from_a_vhd},
-    {"vmdk-ahci-job-on-boot-disk": with_all_on_a_vmdk, "late-scsi-disk-two-cpus-hvc": a_late_disk_is_waited_for},
-    {"restore-from-a-backup-disk": a_backup_on_a_second_disk_is_restored,
-     "restore-from-an-object-store": a_snapshot_in_an_object_store_is_restored},
-]
+CASES = {
+    "secure-boot-vhd-nvme-tpm": with_secure_boot_from_a_vhd,
+    "vmdk-ahci-job-on-boot-disk": with_all_on_a_vmdk,
+    "late-scsi-disk-two-cpus-hvc": a_late_disk_is_waited_for,
+    "restore-from-a-backup-disk": a_backup_on_a_second_disk_is_restored,
+    "restore-from-an-object-store": a_snapshot_in_an_object_store_is_restored,
+}

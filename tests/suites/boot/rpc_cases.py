@@ -76,7 +76,8 @@ def a_fleet_of_two(bench):
     return "; ".join(lines)
 
 
-GROUPS = [
-    {"rpc-virtio-port": a_client_on_the_virtio_port_comes_and_goes, "rpc-second-serial-line": the_second_serial_line_when_asked},
-    {"fleet-of-two": a_fleet_of_two},
-]
+CASES = {
+    "rpc-virtio-port": a_client_on_the_virtio_port_comes_and_goes,
+    "rpc-second-serial-line": the_second_serial_line_when_asked,
+    "fleet-of-two": a_fleet_of_two,
+}

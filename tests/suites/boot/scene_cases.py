@@ -176,7 +176,7 @@ def play(name, is_graphical, bench):
     return f"{walk.summary()} and the secret; etcd has every write, and accepts a new one"
 
 
-GROUPS = [{
+CASES = {
     "wizard-on-vga": the_wizard_on_the_screen,
     **{f"wizard-{name}-{console}": functools.partial(play, name, console == "vga") for name in SCENES for console in ("serial", "vga")},
-}]
+}

@@ -59,7 +59,7 @@ def play(fault, beside_older, bench):
         return node_boot.judge(image, secret, bench.path("node"), json.load(file)["newer"])
 
 
-GROUPS = [{
+CASES = {
     **{f"spoiled-disk-{fault}": functools.partial(play, fault, False) for fault in CONFIRM_SAYS},
     "spoiled-disk-wal-beside-older": functools.partial(play, "wal", True),
-}]
+}

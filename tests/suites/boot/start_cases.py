@@ -130,8 +130,8 @@ def scripts_say_what_is_wrong(bench):
                               stderr=subprocess.STDOUT, text=True, check=False)
         check(done.returncode == 0 and "image/" + name in done.stdout, f"image/{name} --help: exit {done.returncode}: {done.stdout}")
         check(name != "boot" or "use a copy" in " ".join(done.stdout.split()), "nobody says that a disk is written to: " + done.stdout)
-    done = subprocess.run(["bash", "-c", '. "$0"; stage Waiting "11 s" /dev/null sleep 11', os.path.join(image, "lib/stage.sh")], stderr=subprocess.PIPE, text=True, check=True)
-    check(done.stderr.startswith("Waiting (about 11 s) ... .1"), done.stderr)
+    until_a_dot = '. "$0"; work() { until grep -qF "... ." "$1"; do sleep 0.2; done; }; stage Waiting "11 s" /dev/null work "$1" 2> "$1"'
+    subprocess.run(["bash", "-c", until_a_dot, os.path.join(image, "lib/stage.sh"), bench.path("stage")], check=True, timeout=BOOT_PATIENCE)
     done = subprocess.run([os.path.join(image, "boot"), "--disk", "/nosuch.img"], stderr=subprocess.PIPE, text=True, check=False)
     check(done.returncode == 2 and "/nosuch.img does not exist" in done.stderr, f"exit {done.returncode}: {done.stderr}")
     status = boot.boot(bench.machine(disks=["/proc"]), job_given=False, timeout=BOOT_PATIENCE)
@@ -139,12 +139,12 @@ def scripts_say_what_is_wrong(bench):
     return "6 helps, 2 disks"
 
 
-GROUPS = [
-    {"panic-starts-again": a_panic_starts_the_machine_again},
-    {"power-button-at-first-screen": the_power_button_works_at_the_first_screen,
-     "bios-qcow2": partial(an_export_reaches_the_first_screen, name="etcd-rescue.qcow2", bios=True, disk_format="qcow2"),
-     "bios-iso": partial(an_export_reaches_the_first_screen, name="etcd-rescue.iso", bios=True),
-     "uefi-iso": partial(an_export_reaches_the_first_screen, name="etcd-rescue.iso", bios=False)},
-    {"kvm-that-fails": kvm_that_fails_leads_to_emulation},
-    {"scripts-say-what-is-wrong": scripts_say_what_is_wrong},
-]
+CASES = {
+    "panic-starts-again": a_panic_starts_the_machine_again,
+    "power-button-at-first-screen": the_power_button_works_at_the_first_screen,
+    "bios-qcow2": partial(an_export_reaches_the_first_screen, name="etcd-rescue.qcow2", bios=True, disk_format="qcow2"),
+    "bios-iso": partial(an_export_reaches_the_first_screen, name="etcd-rescue.iso", bios=True),
+    "uefi-iso": partial(an_export_reaches_the_first_screen, name="etcd-rescue.iso", bios=False),
+    "kvm-that-fails": kvm_that_fails_leads_to_emulation,
+    "scripts-say-what-is-wrong": scripts_say_what_is_wrong,
+}

@@ -63,4 +63,7 @@ def in_the_wizard(bench):
     return "found by its node's name, rescued at 80x24"
 
 
-GROUPS = [{"ubuntu-disk-by-job": by_a_job, "ubuntu-disk-in-wizard": in_the_wizard}]
+CASES = {
+    "ubuntu-disk-by-job": by_a_job,
+    "ubuntu-disk-in-wizard": in_the_wizard,
+}

@@ -285,8 +285,9 @@ def no_key_gets_past_the_wizard(bench):
     return "the wizard stayed; the power button powered off"
 
 
-GROUPS = [
-    {"wizard-on-serial-line": the_wizard_on_a_serial_line, "wizard-seals": the_wizard_seals,
-     "wizard-restores-beside-a-sealed-secret": a_restore_needs_more_than_the_sealed_secret},
-    {"no-shell-and-power-button-qcow2": no_key_gets_past_the_wizard},
-]
+CASES = {
+    "wizard-on-serial-line": the_wizard_on_a_serial_line,
+    "wizard-seals": the_wizard_seals,
+    "wizard-restores-beside-a-sealed-secret": a_restore_needs_more_than_the_sealed_secret,
+    "no-shell-and-power-button-qcow2": no_key_gets_past_the_wizard,
+}

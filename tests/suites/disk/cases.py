@@ -24,7 +24,7 @@ import ways
 import whole_disks
 from bench import (LIVE_DISK_MIB, NODE_OWNER, check, derived_key, differences, fingerprints, folder, header_bytes,
                    read_fingerprints, sha256)
-from etcdlab import versions
+from etcdlab import selection, versions
 
 FLAGS = "--secret $SECRET --json"
 
@@ -501,13 +501,16 @@ CASES = {
     "automation-emptied-disks": automation.emptied_disks,
     "automation-by-a-script": automation.run_from_a_script,
     "automation-by-the-protocol": protocol.plan_approve_run_report,
+    "failing-calls": interrupted.failing_calls,
+    "failing-writes": interrupted.failing_writes,
+    "power-cuts": interrupted.power_cuts,
+    **cloud_disks.CASES,
+    **keys.CASES,
+    **node_disks.CASES,
+    **opened.CASES,
+    **ways.CASES,
 }
-# Disks with and without integrity, and the round trip with a compaction, take turns.
-_TURNS = {}
-for _name, _case in CASES.items():
-    _TURNS.setdefault(_name.removesuffix("-integrity").removesuffix("-plain").removesuffix("-compact"), {})[_name] = _case
-GROUPS = [*_TURNS.values(), keys.GROUP, node_disks.GROUP, node_disks.SEVERAL, raid.GROUP, ways.GROUP, opened.GROUP, *cloud_disks.GROUPS, {
-    "failing-calls": interrupted.failing_calls, "failing-writes": interrupted.failing_writes, "power-cuts": interrupted.power_cuts}]
+GROUPS = [*selection.one_group_each(CASES), raid.GROUP]
 
 
 def fixture_cases(root):

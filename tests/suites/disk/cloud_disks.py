@@ -183,13 +183,13 @@ def find_corrupted_sector(image, changed):
     return last
 
 
-GROUPS = [
-    {"larger-copy": larger_copy},
-    {"full-of-logs": full_of_logs},
-    {"full-of-images": full_of_images},
-    {"corrupt-sector-in-database": lambda bench: corrupt_sector(bench, "database", "")},
-    {"corrupt-sector-in-wal": lambda bench: corrupt_sector(bench, "wal", "--strategy restore --keep-ids")},
-    {"corrupt-sector-at-wal-end": corrupt_end_of_wal},
-    {"corrupt-sector-beside-older-disk": corrupt_beside_older_disk},
-    {"restore-over-unreadable-data": restore_over_unreadable_data},
-]
+CASES = {
+    "larger-copy": larger_copy,
+    "full-of-logs": full_of_logs,
+    "full-of-images": full_of_images,
+    "corrupt-sector-in-database": lambda bench: corrupt_sector(bench, "database", ""),
+    "corrupt-sector-in-wal": lambda bench: corrupt_sector(bench, "wal", "--strategy restore --keep-ids"),
+    "corrupt-sector-at-wal-end": corrupt_end_of_wal,
+    "corrupt-sector-beside-older-disk": corrupt_beside_older_disk,
+    "restore-over-unreadable-data": restore_over_unreadable_data,
+}

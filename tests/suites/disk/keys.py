@@ -264,4 +264,4 @@ rescue passed plan --disk /dev/ubdc --passphrase-file "$WORK/words" --json
     return "a group over two disks, partitions of their own"
 
 
-GROUP = {"passphrases": installed, "encrypted-one-by-one": encrypted_one_by_one}
+CASES = {"passphrases": installed, "encrypted-one-by-one": encrypted_one_by_one}

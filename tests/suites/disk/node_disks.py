@@ -99,7 +99,7 @@ NODES = {
     "logical-partitions": Node("kubeadm", ((BOOT, Volume(8), Volume(112, "ext4", "", {**KUBEADM, "var/lib/etcd": ETCD})), Volume(20)),
                                "var/lib/etcd", table="mbr"),
     "table-written-over": Node("kubeadm", ((BOOT, Volume(112, "ext4", "", {**KUBEADM, "var/lib/etcd": ETCD})),), "var/lib/etcd", table="spare"),
-    "sectors-of-4096": Node("kubeadm", ((Volume(1), BOOT, Volume(112, "ext4", "", {**KUBEADM, "var/lib/etcd": ETCD})),), "var/lib/etcd", table="4k"),
+    "4096-byte-sectors": Node("kubeadm", ((Volume(1), BOOT, Volume(112, "ext4", "", {**KUBEADM, "var/lib/etcd": ETCD})),), "var/lib/etcd", table="4k"),
 }
 
 
@@ -291,5 +291,8 @@ def two_disks_of_kops(bench):
     return "one of two, by its disk"
 
 
-SEVERAL = {"main-and-events": main_and_events, "two-disks-of-kops": two_disks_of_kops}
-GROUP = {"disk-of-" + name: lambda bench, name=name: rescued(bench, name) for name in NODES}
+CASES = {
+    **{"disk-of-" + name: lambda bench, name=name: rescued(bench, name) for name in NODES},
+    "main-and-events": main_and_events,
+    "two-disks-of-kops": two_disks_of_kops,
+}

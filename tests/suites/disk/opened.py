@@ -102,4 +102,4 @@ ls /run/etcd-rescue >"$WORK/closed"
     return "through LVM, a loop device, and after a run that was killed"
 
 
-GROUP = {"services-at-work": services_at_work, "opened-by-others": by_others, "opened-luks-with-lvm": luks_with_lvm}
+CASES = {"services-at-work": services_at_work, "opened-by-others": by_others, "opened-luks-with-lvm": luks_with_lvm}

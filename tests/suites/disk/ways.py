@@ -311,4 +311,4 @@ int crypt_activate_by_volume_key(void* device, const char* name, const char* key
     return follow(bench, LUKS, PLAIN + key, "dm-crypt", '--secret "$SECRET"') + "; restored: " + ", ".join(RESTORED)
 
 
-GROUP = {"ways-out": through_files, "ways-out-lvm": through_lvm, "ways-out-arrays": through_arrays, "ways-out-headers": through_headers}
+CASES = {"ways-out": through_files, "ways-out-lvm": through_lvm, "ways-out-arrays": through_arrays, "ways-out-headers": through_headers}

@@ -233,12 +233,10 @@ def restore_with_a_long_tail(bench, version):
 
 
 def groups():
-    """A run takes one case of each row."""
-    rows = ({"live-data-exceed": live_data_exceed_the_quota, "little-space": little_free_space,
-             "job": job_with_the_wal_elsewhere, "long-tail": restore_with_a_long_tail},
-            {"leader": with_and_without_a_leader, "interrupted": started_after_an_interruption,
+    cases = {"live-data-exceed": live_data_exceed_the_quota, "little-space": little_free_space,
+             "job": job_with_the_wal_elsewhere, "long-tail": restore_with_a_long_tail,
+             "leader": with_and_without_a_leader, "interrupted": started_after_an_interruption,
              "interrupted-restore": functools.partial(
-                 started_after_an_interruption, options=("--strategy", "restore", "--keep-ids"))})
-    return [{"quota-%s-%s" % (name, found[-1]): functools.partial(case, version=found[-1])
-             for name, case in row.items() for found in versions.by_series().values()}
-            for row in rows]
+                 started_after_an_interruption, options=("--strategy", "restore", "--keep-ids"))}
+    return [versions.group("quota-" + name, case, versions.newest_of_each_series())
+            for name, case in cases.items()]

@@ -13,6 +13,7 @@ import shutil
 import sys
 
 from bench import check, versions
+from etcdlab import Skipped
 from etcdlab.bolt import Backend
 from etcdlab.client import b64, revision_of
 from etcdlab.wal import first
@@ -283,9 +284,11 @@ def imitated(bench):
 
 
 def real(bench):
+    if not program():
+        raise Skipped("etcd-backup-restore is not installed; tests/run kubernetes builds it")
     return store(bench, Real)
 
 
 def groups():
-    """Some that take no time in each run; and the real one where it was built."""
-    return [{"store-imitated": imitated}] * 8 + [{"store": real}] * bool(program())
+    """Each number is another random store."""
+    return [{"store-imitated-%d" % number: imitated} for number in range(3)] + [{"store": real}]

@@ -9,7 +9,6 @@ If only the last commit is torn, nothing may be lost. Otherwise etcd has to star
 """
 
 import contextlib
-import functools
 import os
 import re
 import shlex
@@ -119,11 +118,12 @@ def state_of(client):
     return keys, client.leases()
 
 
-def start(bench, version, name, data_dir, port, *flags):
+def start(bench, version, name, data_dir, port, *flags, is_alone=True):
     urls = ["http://127.0.0.1:%d" % (port + step) for step in (0, 1)]
     etcd = process.Etcd(versions.program(version, "etcd"), [
         "--name=" + name, "--data-dir=" + data_dir, "--listen-client-urls=" + urls[0], "--advertise-client-urls=" + urls[0],
-        "--listen-peer-urls=" + urls[1], "--backend-batch-interval=1h", *process.QUICK_ELECTIONS, *flags], bench.path(name + ".log"))
+        "--listen-peer-urls=" + urls[1], "--backend-batch-interval=1h",
+        *(process.QUICK_ELECTIONS if is_alone else ()), *flags], bench.path(name + ".log"))
     etcd.start()
     return etcd
 
@@ -147,7 +147,7 @@ def start_restored_cluster(bench, version, size, port):
     for number, (name, url) in enumerate(peers.items()):
         bench.tool(versions.snapshot_tool(version), "snapshot", "restore", bench.path("snapshot.db"), "--skip-hash-check", "--name", name,
                    "--data-dir", bench.path(name), "--initial-advertise-peer-urls", url, "--initial-cluster", ",".join(map("=".join, peers.items())))
-        members.append(start(bench, version, name, bench.path(name), port + 2 * number, *flags))
+        members.append(start(bench, version, name, bench.path(name), port + 2 * number, *flags, is_alone=size == 1))
     for member in members:
         member.wait_ready(60, EtcdClient.reads)
     return members, workload
@@ -261,11 +261,9 @@ def torn(bench, version, size, tear):
 
 
 def groups():
-    """A run takes each kind of tear once, with one or three members."""
-    def cases(name, size, tear):
-        return {"%s-%s" % (name, found[-1]): functools.partial(torn, version=found[-1], size=size, tear=tear)
-                for found in versions.by_series().values()}
+    def group(name, size, tear):
+        return versions.group(name, torn, versions.newest_of_each_series(), size=size, tear=tear)
 
-    kinds = {"torn-commit": tear_last_commit, "torn-commits": tear_several_commits}
-    return [*(cases(name, 1, tear) | cases(name + "-of-three", 3, tear) for name, tear in kinds.items()),
-            cases("lost-root", 1, lose_root_pages)]
+    return [group("torn-commit", 1, tear_last_commit), group("torn-commit-of-three", 3, tear_last_commit),
+            group("torn-commits", 1, tear_several_commits), group("torn-commits-of-three", 3, tear_several_commits),
+            group("lost-root", 1, lose_root_pages)]

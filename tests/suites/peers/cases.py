@@ -23,9 +23,15 @@ LOGS = {
 
 
 def groups():
-    """Neighbours differ in the survivor's role (in_turns of run-tier): every series in each run, with another patch level and log each time."""
-    return [{"kill-%s-%s-%s" % (version, role, log): functools.partial(kill_case, version=version, role=role, log=log)
-             for version in found for log in LOGS} for found in versions.by_series().values() for role in ROLES]
+    """The usual scenario runs with every series of etcd, and each of the others with one."""
+    def group(role, log, among):
+        return {"kill-%s-%s-%s" % (version, role, log):
+                functools.partial(kill_case, version=version, role=role, log=log) for version in among}
+
+    usual = ("leader", "snap150")
+    return [*(group(*usual, series) for series in versions.by_series().values()),
+            *(group(role, log, versions.all_versions())
+              for role in ROLES for log in LOGS if (role, log) != usual)]
 
 
 def kill_case(bench, version, role, log):

@@ -5,7 +5,6 @@ The judges are the running member (etcdctl endpoint hashkv, range requests) befo
 again, etcdutl, and a member that starts on what was restored.
 """
 
-import functools
 import glob
 import json
 import os
@@ -73,13 +72,11 @@ KINDS = (untouched, compacted_in_the_middle, compacted_at_the_end, compacted_at_
 
 
 def groups():
-    """One group for each kind of database, and one for each version's unfinished compaction. run-tier joins them in pairs."""
-    def cases(name, function):
-        return {"%s-%s" % (name, version): functools.partial(function, version=version) for version in versions.all_versions()}
-
-    return ([cases("database-" + kind.__name__.replace("_", "-"), functools.partial(database_case, kind=kind)) for kind in KINDS]
-            + [{name: case} for name, case in cases("database-half-compacted", half_compacted_case).items()]
-            + [cases("compare", compare_case)])
+    return [*(versions.group("database-" + kind.__name__.replace("_", "-"), database_case, kind=kind)
+              for kind in KINDS),
+            *(versions.group("database-half-compacted", half_compacted_case, series)
+              for series in versions.by_series().values()),
+            versions.group("compare", compare_case)]
 
 
 def fill(member, rng, keys):

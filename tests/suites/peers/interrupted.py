@@ -1,12 +1,11 @@
 """An apply of either strategy that dies in the middle, and an etcd that somebody starts on what is left, before anything was undone.
 
 It may find the former state (and wait for the members that are gone), the new one with all its data, or nothing that it
-can open. It must never serve less than what was acknowledged.
+can open. It must never serve less than what was acknowledged. Afterwards, undo or another apply must lead on.
 """
 
 import collections
 import contextlib
-import functools
 import json
 import os
 import re
@@ -15,7 +14,7 @@ import time
 import promises
 from bench import check, folder, process, versions
 from etcdlab import LabError
-from etcdlab import bolt, model, syscalls
+from etcdlab import model, syscalls
 from etcdlab.client import EtcdClient, EtcdError
 
 SECONDS = 60
@@ -82,6 +81,18 @@ def served(client, expected):
     return SERVED
 
 
+def check_rescue_can_go_on(bench, version, strategy, expected, data_dir, at):
+    """etcd has written to the files of an interrupted apply. undo may refuse, but apply must work."""
+    if at % 2:  # as in a crash loop
+        what = what_etcd_does(version, expected, data_dir, bench.path("etcd-again-%d.log" % at))
+        check(what in (REFUSED, FORMER, SERVED), "death %d: at its second start, etcd %s" % (at, what))
+    undone = bench.rescue.run("undo", "--yes", data_dir)
+    applied = bench.rescue.run("apply", "--yes", "--no-take-over", "--strategy", strategy, data_dir)
+    check(applied.status == 0, "death %d is a dead end: %s; %s" % (at, undone.describe(), applied.describe()))
+    what = what_etcd_does(version, expected, data_dir, bench.path("etcd-rescued-%d.log" % at))
+    check(what == SERVED, "death %d: after another apply, etcd %s" % (at, what))
+
+
 def die_everywhere(bench, version, strategy, survivor, expected):
     """Returns (number of operations, {what etcd does: in how many different states})."""
     before, last, counts = folder.fingerprint(survivor), None, {}
@@ -97,6 +108,8 @@ def die_everywhere(bench, version, strategy, survivor, expected):
             # Where etcd wrote nothing, it did not take the way back, either.
             if what == REFUSED and state_of(died) == state:
                 promises.undo_gives_everything_back(bench, died, before)
+            elif what != SERVED:
+                check_rescue_can_go_on(bench, version, strategy, expected, died, at)
         folder.remove_folder(os.path.dirname(died))
         if said.startswith("over"):
             return at, counts
@@ -154,88 +167,9 @@ def started_meanwhile_case(bench, version, strategy):
     return "; ".join("%s: %dx" % end for end in ends.most_common())
 
 
-# What may be interrupted; SNAPSHOT stands for a copy of the survivor's own backend.
-SNAPSHOT = "SNAPSHOT"
-CHANGES = {
-    "restore": ["--strategy", promises.RESTORE],
-    "keep-ids": ["--strategy", promises.RESTORE, "--keep-ids"],
-    "backup": ["--strategy", promises.RESTORE, "--from", SNAPSHOT],
-    "keep-log": [],
-}
-WRITES = ("mkdirat", "pwrite64", "renameat2", "ftruncate", "unlinkat")
-PARTS = 10  # of one change's points, a case each
-STARTS = 3
-DATABASE = "member/snap/db"
-
-
-def without_commits_of_etcd(fingerprints, original, undone):
-    """An etcd that needs over 100 ms to fail commits into free pages, which undo does not restore. After two such starts, undo
-    only renames the files back, and leaves its own. The database must still have the same content."""
-    old, new = (bolt.Backend(os.path.join(place, DATABASE)).buckets() for place in (original, undone))
-    check(old == new, "the database has another content after undo")
-    return [{path: entry for path, entry in entries.items() if path != DATABASE and "/before-restore" not in path}
-            for entries in fingerprints]
-
-
-def no_dead_end_case(bench, version, change, part):
-    """The apply is killed, etcd is started on what is left, once, twice or not at all: then undo works, or else apply, and nothing that
-    was acknowledged is lost."""
-    leader, expected_path = bench.lost_leader(version)
-    with open(expected_path) as text:
-        expected = json.load(text)
-    process.hold_ports(expected["old_flags"])
-    before, ends = folder.fingerprint(leader), collections.Counter()
-    snapshot = os.path.join(bench.copy(leader, "snapshot"), "member/snap/db")
-    words = [snapshot if word == SNAPSHOT else word for word in CHANGES[change]]
-
-    apply = ["apply", "--yes", "--no-take-over", *words, "--data-dir"]
-    points = [point for point in syscalls.points([bench.program, *apply, bench.copy(leader, "counted")], bench.path("trace"))
-              if point.call in WRITES and "KILL" in point.fault]
-    last = None
-    for number, point in enumerate(points):
-        if number % PARTS != part and number + 1 != len(points):
-            continue
-        died = bench.copy(leader, "died")
-        syscalls.fail_at([bench.program, *apply, died], point)
-        if state_of(died) == last:
-            folder.remove_folder(os.path.dirname(died))
-            continue
-        last = state_of(died)
-        for starts in range(STARTS):
-            data_dir = os.path.join(bench.path("try"), "etcd")
-            folder.copy_folder(os.path.dirname(died), bench.path("try"))
-            where = "%s number %d, etcd started %d times" % (point.call, point.number, starts)
-            log = bench.path("etcd-%d-%d-%%d.log" % (number, starts))
-            did = [what_etcd_does(version, expected, data_dir, log % start) for start in range(starts)]
-            has_committed = starts > 0 and state_of(data_dir).get("snap/db") != last.get("snap/db")
-            undone = bench.rescue.run("undo", "--yes", "--data-dir", data_dir)
-            if undone.status == 0 and FORMER not in did:
-                # etcd tries out whether it may write, in directories that no apply touches.
-                prints = [before, folder.fingerprint(data_dir)]
-                if starts > 0:
-                    prints = [folder.without_directory_times(entries) for entries in prints]
-                if has_committed and prints[0][DATABASE]["content"] != prints[1][DATABASE]["content"]:
-                    prints = without_commits_of_etcd(prints, leader, data_dir)
-                changed = folder.differences(*prints, ignore=("ctime",))
-                check(not changed, "%s: undo gives back something else: %s; etcd %s; %s" % (where, changed[:3], did, undone.describe()))
-            applied = bench.rescue.run(*apply, data_dir)
-            check(applied.status == 0, "%s: no way out: %s; %s" % (where, undone.describe(), applied.describe()))
-            what = what_etcd_does(version, expected, data_dir, log % starts)
-            # A backup has no newer log entries.
-            check(what == SERVED or (change == "backup" and what.startswith("serves revision")), "%s: then etcd %s" % (where, what))
-            ends["undone" if undone.status == 0 else "applied"] += 1
-            folder.remove_folder(bench.path("try"))
-        folder.remove_folder(os.path.dirname(died))
-    return ", ".join("%s: %dx" % end for end in ends.most_common())
-
-
 def groups():
-    """Every series in each run; of the dead ends that there could be, one part."""
-    strategies = ((promises.RESTORE, {REFUSED, FORMER, SERVED}), (promises.KEEP_LOG, {FORMER, SERVED}))
-    return [{"interrupted-%s-%s" % (strategy, version): functools.partial(interrupted_case, version=version, strategy=strategy,
-                                                                          outcomes=outcomes) for version in found}
-            for strategy, outcomes in strategies for found in versions.by_series().values()] + [
-                {"started-meanwhile-%s-%s" % (strategy, version): functools.partial(started_meanwhile_case, version=version, strategy=strategy)
-                 for strategy, _ in strategies for version in versions.all_versions()},
-                {"no-dead-end-%s-%d-%s" % (change, part, version): functools.partial(no_dead_end_case, version=version, change=change, part=part)
-                 for change in CHANGES for part in range(PARTS) for version in versions.all_versions()}]
+    outcomes = {promises.RESTORE: {REFUSED, FORMER, SERVED}, promises.KEEP_LOG: {FORMER, SERVED}}
+    return [*(versions.group("interrupted-" + strategy, interrupted_case, strategy=strategy, outcomes=possible)
+              for strategy, possible in outcomes.items()),
+            *(versions.group("started-meanwhile-" + strategy, started_meanwhile_case, strategy=strategy)
+              for strategy in outcomes)]

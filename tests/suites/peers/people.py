@@ -11,7 +11,7 @@ import time
 
 from bench import HERE, check, process, versions
 from etcdlab.client import EtcdError
-from etcdlab.cluster import QUICK_ELECTIONS, Cluster, Member
+from etcdlab.cluster import Cluster, Member
 from etcdlab.screen_text import lasting_text
 
 sys.path.insert(0, os.path.join(HERE, "..", "terminal"))
@@ -173,8 +173,7 @@ class Nodes(Cluster):
     name_prefix = "cp-"
 
     def __init__(self, bench, version, data, flags=(), is_aged=True):
-        super().__init__(bench.work, versions.program(version, "etcd"), QUICK_ELECTIONS, is_aged)
-        self.flags.update(flags)
+        super().__init__(bench.work, versions.program(version, "etcd"), flags, is_aged)
         self.bench, self.data = bench, data
         self.leader = None  # the first one
 
@@ -351,31 +350,7 @@ def several_survivors(bench, version):
     return follow(cluster, survivor, printed)
 
 
-def only_a_snapshot(bench, version):
-    """Every member's disk is gone; who this one was says its manifest."""
-    cluster = three_nodes(bench, version, KUBEADM_NODE)
-    survivor = cluster.members[0]
-    with open(survivor.path("/root/backup.db"), "wb") as file:
-        file.write(cluster.leader.client.snapshot())
-    survivor.type("mv %s /root/" % MANIFEST)
-    cluster.lose(survivor)
-    shutil.rmtree(survivor.path(cluster.data))
-    printed = survivor.type("etcd-rescue apply %s --from backup.db" % cluster.data)
-    check("each of them" not in printed or version.startswith("3.4."), "the backup says who the others were: " + printed)
-    check("\nmissing " in survivor.type("etcd-rescue next " + cluster.data), "nobody is missing")
-    return follow(cluster, survivor, printed)
-
-
-def etcd_alone(bench, version):
-    """No Kubernetes around it: the others come back by `rejoin`."""
-    cluster = three_nodes(bench, version, PLAIN_NODE)
-    survivor = cluster.leader
-    cluster.lose(survivor)
-    survivor.kill()
-    return follow(cluster, survivor, survivor.type("etcd-rescue apply " + cluster.data))
-
-
 def groups():
-    people = (node_that_boots, no_space, old_follower, several_survivors, only_a_snapshot, etcd_alone)
+    people = (node_that_boots, no_space, old_follower, several_survivors)
     return [{"%s-%s" % (person.__name__.replace("_", "-"), version): functools.partial(person, version=version)
              for version in versions.all_versions()} for person in people]

@@ -46,7 +46,7 @@ def roll_back(cluster, member):
 
 
 def change_a_record(_cluster, member):
-    """etcd starts on this database and serves it. Only its hash differs."""
+    """etcd starts on this database and serves it. Only the name of one key differs."""
     member.client.snapshot()   # commits the database
     member.power_off()
     with open(member.data + "/member/snap/db", "r+b") as database:
@@ -68,9 +68,13 @@ def break_and_rejoin(cluster, member, breakage):
     for _ in range(ROLLBACK_ATTEMPTS):
         breakage(cluster, member)
         member.start()
+        consent = []
         if breakage is change_a_record:
             member.wait_ready()
-        done = member.rejoin("--yes", "--json", status=(0, 7) if breakage is roll_back else 0)
+            lost = member.check_refused("would-lose-writes")["rejoin"]["plan"]["lost_keys"]
+            check(lost == ["/first/1?"], "the lost keys are %s" % lost)
+            consent = ["--accept-loss"]
+        done = member.rejoin("--yes", "--json", *consent, status=(0, 7) if breakage is roll_back else 0)
         document = json.loads(done.stdout)
         if document["ok"]:
             return document["rejoin"]
@@ -351,40 +355,40 @@ def is_member(member, healthy):
 
 
 def groups():
-    def of_each_version(name, case, **arguments):
-        return {"rejoin-%s-%s" % (name, version): functools.partial(case, version=version, **arguments)
-                for version in versions.all_versions()}
+    def group(name, case, **arguments):
+        return versions.group("rejoin-" + name, case, **arguments)
 
     everything = (empty, remove, roll_back, corrupt, change_a_record, found_own_cluster)
     kills = {}
     for part in range(KILL_PARTS):
         version = versions.all_versions()[part % len(versions.all_versions())]
-        kills["rejoin-killed-%d-of-%d-%s" % (part + 1, KILL_PARTS, version)] = functools.partial(
-            killed, version=version, part=part)
+        kills["rejoin-killed-%s-%d" % (version, part)] = functools.partial(killed, version=version, part=part)
     return [
         kills,
-        {**of_each_version("plain", broken_members, breakages=everything),
-         **of_each_version("tls-auth-dns", broken_members, breakages=everything[:4], tls=True, auth=True,
-                           hosts="dns", flags={"snapshot-count": 10}),
-         **of_each_version("five-ipv6", two_of_five)},
-        {**of_each_version("after-apply", after_a_rescue, strategy="force-new-cluster"),
-         **of_each_version("after-restore", after_a_rescue, strategy="restore")},
-        {**of_each_version("pod", in_a_pod), **of_each_version("systemd", under_systemd),
-         **of_each_version("corrupt-leader", corrupt_leader)},
-        of_each_version("many-keys", many_keys),
-        {**of_each_version("refusals", refusals), **of_each_version("only-member", only_member)},
-        {**of_each_version("wrong-data", rejoin_checks.wrong_data),
-         **of_each_version("obstacles", rejoin_checks.obstacles),
-         **of_each_version("only-copy", rejoin_checks.only_copy),
-         **of_each_version("first-node", rejoin_checks.first_node_emptied),
-         **of_each_version("others-lost", rejoin_checks.others_lost)},
-        {**of_each_version("member-update", rejoin_checks.member_update),
-         **of_each_version("closed-client-port", rejoin_checks.closed_client_port),
-         **of_each_version("learners", rejoin_checks.learners),
-         **of_each_version("unknown-quota", rejoin_checks.unknown_quota),
-         **of_each_version("late-alarm", rejoin_checks.late_alarm)},
-        of_each_version("as-diagnosed", rejoin_meanwhile.as_diagnosed),
-        of_each_version("writes-at-prompt", rejoin_meanwhile.writes_at_prompt),
-        of_each_version("writes-before-stop", rejoin_meanwhile.writes_before_stop),
-        of_each_version("leftover-marker", rejoin_meanwhile.leftover_marker),
-        of_each_version("addresses-for-names", addresses_for_names)]
+        group("plain", broken_members, breakages=everything),
+        group("tls-auth-dns", broken_members, breakages=everything[:4], tls=True, auth=True,
+              hosts="dns", flags={"snapshot-count": 10}),
+        group("five-ipv6", two_of_five),
+        group("after-apply", after_a_rescue, strategy="force-new-cluster"),
+        group("after-restore", after_a_rescue, strategy="restore"),
+        group("pod", in_a_pod),
+        group("systemd", under_systemd),
+        group("corrupt-leader", corrupt_leader),
+        group("many-keys", many_keys),
+        group("refusals", refusals),
+        group("only-member", only_member),
+        group("wrong-data", rejoin_checks.wrong_data),
+        group("obstacles", rejoin_checks.obstacles),
+        group("only-copy", rejoin_checks.only_copy),
+        group("first-node", rejoin_checks.first_node_emptied),
+        group("others-lost", rejoin_checks.others_lost),
+        group("member-update", rejoin_checks.member_update),
+        group("closed-client-port", rejoin_checks.closed_client_port),
+        group("learners", rejoin_checks.learners),
+        group("unknown-quota", rejoin_checks.unknown_quota),
+        group("late-alarm", rejoin_checks.late_alarm),
+        group("as-diagnosed", rejoin_meanwhile.as_diagnosed),
+        group("writes-at-prompt", rejoin_meanwhile.writes_at_prompt),
+        group("writes-before-stop", rejoin_meanwhile.writes_before_stop),
+        group("leftover-marker", rejoin_meanwhile.leftover_marker),
+        group("addresses-for-names", addresses_for_names)]

@@ -2,7 +2,6 @@
 
 import collections
 import fcntl
-import functools
 import json
 import os
 import re
@@ -154,7 +153,7 @@ def start_cluster(bench, version, size, peer_host="127.0.0.1"):
             "--name=m%d" % number, "--data-dir=" + bench.path("m%d" % number), "--listen-peer-urls=" + peer,
             "--initial-advertise-peer-urls=" + peer.replace("127.0.0.1", peer_host),
             "--listen-client-urls=" + url, "--advertise-client-urls=" + url,
-            "--initial-cluster=" + cluster, *process.QUICK_ELECTIONS], bench.path("m%d.log" % number)))
+            "--initial-cluster=" + cluster, *(process.QUICK_ELECTIONS if size == 1 else ())], bench.path("m%d.log" % number)))
         servers[-1].start()
     for server in servers:
         server.wait_ready(SECONDS)
@@ -283,10 +282,6 @@ def returned_case(bench, version):
 
 
 def groups():
-    def of_all(name, case):
-        return {"%s-%s" % (name, version): functools.partial(case, version=version) for version in versions.all_versions()}
-
-    return ([{"take-over-%s" % version: functools.partial(take_over_case, version=version) for version in found}
-             for found in versions.by_series().values()] +
-            [of_all("living-cluster", living_cluster_case), of_all("busy", busy_case), of_all("returned", returned_case),
-             of_all("crash-loop", crash_loop_case)])
+    return [versions.group("take-over", take_over_case), versions.group("living-cluster", living_cluster_case),
+            versions.group("busy", busy_case), versions.group("returned", returned_case),
+            versions.group("crash-loop", crash_loop_case)]

@@ -1,6 +1,5 @@
 """The quorum is lost while the cluster changes its version. The etcd that the node starts next has to accept the result."""
 
-import functools
 import re
 import urllib.request
 
@@ -94,9 +93,8 @@ def downgrade_case(bench, version):
 def groups():
     if "3.6" in versions.missing_series():
         return []
-    v2_data = [{"v2-data-%s-%s" % (place, version): functools.partial(v2_data_case, version=version, snapshot_count=count)
-                for version in versions.of("3.5")} for place, count in (("in-snapshot", 20), ("in-wal", aging.SNAPSHOT_COUNT))]
-    v2_data[1].update({"v2-data-in-new-snap-" + version:
-                       functools.partial(v2_in_new_snap_case, version=version)
-                       for version in versions.of("3.5")})
-    return [*v2_data, {"downgrade-" + version: functools.partial(downgrade_case, version=version) for version in versions.of("3.6")}]
+    older = versions.of("3.5")
+    return [versions.group("v2-data-in-snapshot", v2_data_case, older, snapshot_count=20),
+            versions.group("v2-data-in-wal", v2_data_case, older, snapshot_count=aging.SNAPSHOT_COUNT),
+            versions.group("v2-data-in-new-snap", v2_in_new_snap_case, older),
+            versions.group("downgrade", downgrade_case, versions.of("3.6"))]

@@ -13,7 +13,7 @@ import sys
 
 import publishing
 import stubs
-from etcdlab import check, folder, network, tier
+from etcdlab import check, folder, network, old_linux, tier
 from terminals import Pty
 
 REPOSITORY = tier.REPOSITORY
@@ -99,9 +99,8 @@ def in_a_tree(bench, suite, architecture):
         for words in (["plan"], ["apply", "--yes"], ["verify"], ["undo", "--yes"],
                       ["apply", "--from", "/backup.db", "--yes"], ["undo", "--yes"]):
             bench.run([CHROOT, root, *machine, "/etcd-rescue", *words, "/etcd"], env=environment)
-    # A kernel before 5.6.
     for words in (["apply", "--yes"], ["undo", "--yes"]):
-        bench.run(["strace", "-f", "-o", "/dev/null", "-e", "inject=openat2,pidfd_open:error=ENOSYS", CHROOT, root, *machine, "/etcd-rescue", *words, "/etcd"])
+        bench.run([*old_linux.launcher("4.18"), CHROOT, root, *machine, "/etcd-rescue", *words, "/etcd"])
     after = folder.fingerprint(os.path.join(root, "etcd"))
     check(not folder.differences(before, after, ("ctime",)), "undo left differences: %s" % folder.differences(before, after, ("ctime",))[:3])
     for term in ("", "linux", "xterm-256color"):

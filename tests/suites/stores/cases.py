@@ -51,7 +51,6 @@ def secrets_in(options):
 
 
 def same_as_from_a_folder(bench, server):
-    servers.installed()
     folder, expected = from_folder(bench)
     with server(bench, folder) as (_, place, options):
         listed = Run(bench, ["backups", "--from", place], *options)

@@ -21,7 +21,7 @@ import urllib.parse
 
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import padding, rsa
-from etcdlab import LabError, check, process
+from etcdlab import check, process
 
 BUCKET, PREFIX = "backups", "shoot--a/etcd-main"
 HOST_FOR_GUESTS = "10.0.2.2"   # as QEMU's user networking calls this machine
@@ -134,6 +134,7 @@ def azure_put(port, path, body=b"", query="", **headers):
 def azurite(bench, folder):
     port = process.reserve_ports()
     program = os.path.join(CACHE, "azurite/node_modules/.bin/azurite-blob")
+    check(os.path.exists(program), "azurite is missing: tests/run stores installs it")
     with running(bench, "azurite", [program, "--blobHost", "127.0.0.1", "--blobPort", str(port), "--location", bench.path("azurite"),
                                     "--silent", "--disableTelemetry"], [port]):
         azure_put(port, "/" + BUCKET, query="restype=container")
@@ -353,11 +354,6 @@ def google(bench, folder):
         yield port, "gs://%s/%s" % (BUCKET, PREFIX), [
             "--store-endpoint", "https://127.0.0.1:%d/storage/v1/" % port, "--store-ca", certificate + ".crt",
             "--store-secret", secret(bench, "google-secret", {"serviceaccount.json": json.dumps(account)})]
-
-
-def installed():
-    if not os.path.exists(os.path.join(CACHE, "azurite/node_modules")):
-        raise LabError("azurite is missing: tests/run stores installs it")
 
 
 if __name__ == "__main__":

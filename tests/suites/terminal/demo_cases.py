@@ -146,9 +146,11 @@ def mistakes_are_refused(_bench):
     return f"{len(mistakes)} refusals and a failure"
 
 
-GROUPS = [
-    {"demo-mistakes": mistakes_are_refused},
-    {"demo-wizard": wizard_rescues},
-    {"demo-job": job_rescues, "demo-wizard-restores": wizard_restores, "demo-wizard-stopped": wizard_is_stopped,
-     "demo-wizard-undoes": wizard_undoes},
-]
+CASES = {
+    "demo-mistakes": mistakes_are_refused,
+    "demo-wizard": wizard_rescues,
+    "demo-job": job_rescues,
+    "demo-wizard-restores": wizard_restores,
+    "demo-wizard-stopped": wizard_is_stopped,
+    "demo-wizard-undoes": wizard_undoes,
+}

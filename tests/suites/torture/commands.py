@@ -15,7 +15,7 @@ from etcdlab import check, syscalls, tier
 
 PARTS = 60
 BACKUP_PARTS = 240  # restoring a backup makes many more calls than the other commands
-SURVIVORS = ["3423-learner", "3614-learner", "371-learner"]
+SURVIVORS = {"3.4.23": "3423-learner", "3.6.14": "3614-learner", "3.7.1": "371-learner"}
 FIXTURES = os.path.join(tier.REPOSITORY, "tests/fixtures/survivors")
 TOKEN = ["--initial-cluster-token", "torture"]
 ROLLED_BACK, UNFINISHED, UNVERIFIED = 8, 9, 10
@@ -338,10 +338,6 @@ OTHER_PARTS = {"full-disk": 3, "closed-descriptors": 1, "apply-from": BACKUP_PAR
 
 
 def groups():
-    """The variants of a compaction share one group, so that a short run takes only one of them."""
-    found = collections.defaultdict(dict)
-    for name, run in COMMANDS.items():
-        found["compact" if "compact" in name else name].update(
-            {f"{name}-{survivor}-{part}": functools.partial(run, survivor, part)
-             for survivor in SURVIVORS for part in range(OTHER_PARTS.get(name, PARTS))})
-    return list(found.values())
+    return [{f"{name}-{version}-{part}": functools.partial(run, survivor, part)
+             for version, survivor in SURVIVORS.items() for part in range(OTHER_PARTS.get(name, PARTS))}
+            for name, run in COMMANDS.items()]

@@ -18,6 +18,7 @@ NEW_URL = ["--peer-url", "http://127.0.0.1:12380"]
 CHANGES = {
     "force-new-cluster": ["--bump-revision", "1000", *NEW_URL],
     "restore": RESTORE,
+    "keep-ids": ["--strategy", "restore", "--keep-ids", *NEW_URL],
     "restore-long-wal": RESTORE,
     "rebuild": ["--strategy", "rebuild", *NEW_URL],
     "compact": ["--compact", *NEW_URL],
@@ -124,5 +125,5 @@ def etcd_runs_before_undo(change, killed, version, part, bench):
 def groups():
     return [{f"etcd-between-{killed}-{change}-{version}-{part}":
              functools.partial(etcd_runs_before_undo, change, killed, version, part)
-             for change in CHANGES for killed in ("apply", "undo")
-             for version in map(versions.newest, versions.by_series()) for part in range(PARTS)}]
+             for version in versions.newest_of_each_series() for part in range(PARTS)}
+            for change in CHANGES for killed in ("apply", "undo")]

@@ -159,11 +159,10 @@ def stored_cut(bench, name):
 
 
 def groups():
-    new = {f"power-cuts-{scene}-{found[-1]}": functools.partial(new_cuts, version=found[-1],
-                                                                scene=scene)
-           for scene in recording.SCENES for found in versions.by_series().values()}
+    new = [versions.group(f"power-cuts-{scene}", new_cuts, versions.newest_of_each_series(), scene=scene)
+           for scene in recording.SCENES]
     stored = [{f"power-cut-{name}": functools.partial(stored_cut, name=name)}
               for name in STORED_CUTS]
     stored.append({"power-cuts-stored-recording": cuts_of_stored_recording})
     # No seed repeats a recording, so a usual run makes no new one.
-    return [new, *stored] if {"--long", "--case"} & set(sys.argv) else stored
+    return new + stored if {"--long", "--case"} & set(sys.argv) else stored
