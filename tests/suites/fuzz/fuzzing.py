@@ -1,4 +1,4 @@
-"""Runs one fuzz target for some seconds, and says what came of it."""
+"""Runs one fuzz target, and says what came of it."""
 
 import glob
 import os
@@ -47,9 +47,9 @@ class Outcome:
             self.log)
 
 
-def run(target, folder, seconds, preset, seed=0):
-    """Seeds and regressions first, then mutations for `seconds`. Corpus, inputs that fail and log lie in `folder`.
-    With seed 0, libFuzzer chooses one."""
+def run(target, folder, limit, preset, seed=0):
+    """Seeds and regressions first, then mutations up to `limit`, an option of libFuzzer.
+    The corpus, the log and the inputs that fail are in `folder`. With seed 0, libFuzzer chooses one."""
     made = os.path.join(folder, "seeds", target)
     corpus = os.path.join(folder, "corpus", target)
     crashers = os.path.join(folder, "crashers", target)
@@ -59,7 +59,7 @@ def run(target, folder, seconds, preset, seed=0):
         raise ValueError("no seeds for the target %s: tests/suites/fuzz/seeds.py makes them" % target)
     inputs = [corpus, made] + [path for path in [os.path.join(HERE, "regressions", target)] if os.path.isdir(path)]
     program = os.path.join(REPOSITORY, "build", preset, "bin", target + "_fuzzer")
-    command = [program, "-max_total_time=%d" % seconds, "-max_len=%d" % MAX_BYTES.get(target, 1 << 15),
+    command = [program, limit, "-max_len=%d" % MAX_BYTES.get(target, 1 << 15),
                "-timeout=%d" % INPUT_SECONDS, "-rss_limit_mb=%d" % MEMORY_MIB, "-print_final_stats=1",
                "-artifact_prefix=%s/" % crashers, "-seed=%d" % seed]
     if target in DICTIONARIES:
