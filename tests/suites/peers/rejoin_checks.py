@@ -234,7 +234,8 @@ def learners(bench, version):
         cluster.make_leader(first)
         standby = cluster.start_learner(3)
         try:
-            wait_until("the learner to serve", lambda: standby.client.status())
+            # After a snapshot, etcd 3.6 and 3.7 may need another Raft entry before they serve.
+            wait_until("the learner to serve", lambda: first.client.put(b"/probe", b"") and standby.client.status())
             corrupt(cluster, member)
             hide_configuration(member)
             options = ["--endpoints", first.url]
