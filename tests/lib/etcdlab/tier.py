@@ -10,7 +10,6 @@ import atexit
 import fcntl
 import os
 import random
-import shutil
 import subprocess
 import sys
 import tempfile
@@ -122,15 +121,18 @@ def _remove_mount_point(path):
 
 
 def _keep_logs(work, target):
-    """Everything of a failed case but disks and logs of etcd's size."""
+    """Keeps the small files of a failed case, and the beginning of each large log."""
     folder.remove_folder(target)
     for root, _, names in os.walk(work):
         for name in names:
             path = os.path.join(root, name)
-            if os.path.isfile(path) and not os.path.islink(path) and os.path.getsize(path) <= LARGEST_LOG:
+            if not os.path.isfile(path) or os.path.islink(path):
+                continue
+            if name.endswith(".log") or os.path.getsize(path) <= LARGEST_LOG:
                 kept = os.path.join(target, os.path.relpath(path, work))
                 os.makedirs(os.path.dirname(kept), exist_ok=True)
-                shutil.copyfile(path, kept)
+                with open(path, "rb") as source, open(kept, "wb") as copy:
+                    copy.write(source.read(LARGEST_LOG))
 
 
 def _print_console(path):
