@@ -59,6 +59,8 @@ class LeftOut(unittest.TestCase):
             drawn = set().union(*pool.map(scenarios_of, cls.usual))
         cls.listed = {name for pattern in cls.reasons for name in fnmatch.filter(cls.all, pattern)}
         cls.in_ci = drawn - cls.listed
+        cls.units = {f"{path.parent.name}/{path.stem}" for top in ("rescue", "tui", "tests/checks")
+                     for path in (TESTS.parent / top).rglob("*_test.cc")}
 
     def test_every_scenario_runs_or_is_listed(self):
         self.assertEqual(self.all - self.in_ci - self.listed, set())
@@ -71,12 +73,12 @@ class LeftOut(unittest.TestCase):
             self.assertTrue(reason, pattern)
             if pattern.partition("/")[0] in self.usual:
                 self.assertTrue(fnmatch.filter(self.all, pattern), pattern)
+            elif pattern.startswith("unit/"):
+                self.assertIn(pattern.removeprefix("unit/"), self.units)
 
     def test_a_reason_names_only_tests_that_ci_runs(self):
-        units = {f"{path.parent.name}/{path.stem}" for top in ("rescue", "tui", "tests/checks")
-                 for path in (TESTS.parent / top).rglob("*_test.cc")}
         named = set(re.findall(r"\b[a-z_]+/[\w-]+", " ".join(self.reasons.values())))
-        self.assertEqual(named - self.in_ci - units, set())
+        self.assertEqual(named - self.in_ci - self.units, set())
 
 
 if __name__ == "__main__":
