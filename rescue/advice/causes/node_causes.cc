@@ -21,6 +21,19 @@ Steps CorrectAddress(const Situation& s) {
   return steps;
 }
 
+Step GainAccess(const Situation& s) {
+  const std::string diagnose = OwnCommand(s, Action::kDiagnose).command.text();
+  if (s.access.needs_root) return {.command = "sudo " + diagnose, .action = Action::kDiagnose};
+  if (s.access.as_owner.empty()) {
+    return {"check for disk errors, and copy a failing disk with ddrescue", "dmesg | tail -n 50"};
+  }
+  return {.sentence =
+              "root has no access here, so run every command, or the whole container, as the owner "
+              "of the data",
+          .command = fmt::format("{} {}", s.access.as_owner, diagnose),
+          .action = Action::kDiagnose};
+}
+
 // Returns the problem of one of these kinds that matters most: that of a peer certificate.
 const CertificateProblem* FindProblem(const Situation& s, std::initializer_list<Kind> kinds) {
   const CertificateProblem* found = nullptr;
@@ -61,11 +74,7 @@ Detected DataUnreadable(const Situation& s) {
     return Cause{
         .summary = fmt::format("The data directory of etcd on {} is not readable.", s.name),
         .evidence = s.access.unreadable,
-        .steps = {s.access.needs_root
-                      ? Step{.command = "sudo " + OwnCommand(s, Action::kDiagnose).command.text(),
-                             .action = Action::kDiagnose}
-                      : Step{"check for disk errors, and copy a failing disk with ddrescue",
-                             "dmesg | tail -n 50"}}};
+        .steps = {GainAccess(s)}};
   }
   if (s.responds() || (s.access.unusable.empty() && !s.Logs("data-unreadable"))) return {};
   const std::string& user = s.access.etcd_user;

@@ -147,6 +147,7 @@ struct PathProblem {
 struct Access {
   std::string unreadable;   // by this program
   bool needs_root = false;  // and the reason is a missing permission
+  std::string as_owner;     // if root lacks the permission: what runs a command as the owner
   std::string unusable;     // by the user that etcd runs as
   std::string etcd_user;
   PathProblem closed_parent;              // of the data directory, for that user

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <openssl/evp.h>
+#include <unistd.h>
 
 #include <charconv>
 #include <ctime>
@@ -141,13 +142,19 @@ std::unexpected<Error> NeedsFullProgram(std::string_view what) {
               "use the Debian 13 package or the rescue image");
 }
 
+std::string_view HintForDeniedAccess() {
+  if (::geteuid() != 0) return "run the command as root, for example with sudo";
+  return "even root is denied access; on NFS with root_squash, or in a container without "
+         "capabilities, run the command as the owner of etcd's files";
+}
+
 std::unexpected<Error> FailErrno(std::string_view operation, std::string_view object,
                                  int errno_value) {
   const std::string reason = std::generic_category().message(errno_value);
   const bool forbidden = errno_value == EACCES || errno_value == EPERM;
   return Fail(errno_value == ENOSPC ? ErrorKind::kRefused : ErrorKind::kOther, CodeOf(errno_value),
               fmt::format("{} {}: {}", operation, object, reason),
-              forbidden ? "run the command as root, for example with sudo" : "");
+              forbidden ? HintForDeniedAccess() : "");
 }
 
 std::vector<std::string> Wrapped(std::string_view text, std::size_t width) {

@@ -211,6 +211,8 @@ std::unexpected<Error> Fail(ErrorKind kind, std::string_view code, std::string m
 // Fails with errno's text: "open member/snap/db: Permission denied".
 [[gnu::cold]] std::unexpected<Error> FailErrno(std::string_view operation, std::string_view object,
                                                int errno_value);
+// The hint of an error with the code "permission", for the user who runs this process.
+std::string_view HintForDeniedAccess();
 
 // The program that is one file (preset static) has no encrypted disks, mounts and TPMs: Debian's
 // libraries for them are shared ones. What would call them returns this refusal first, `if

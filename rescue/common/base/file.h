@@ -178,13 +178,16 @@ class FileSystem : public FileView {
   // Two existing entries change places, in one step that no crash divides. As after Rename, both
   // directories have to be synced. Error "unsupported" (kRefused) where that cannot be done.
   virtual Status Exchange(std::string_view first, std::string_view second);
+  virtual bool CanExchange() const { return true; }
   // A file, a symbolic link or an empty directory.
   virtual Status Remove(std::string_view path) = 0;
+  // Extended attributes that the file system does not let us set or remove are left as they are.
   virtual Status SetAttributes(std::string_view path, const Attributes& attributes) = 0;
+  // The same for the time, but it is an error if we may not write to the entry at all.
   virtual Status SetModified(std::string_view path, TimeNs modified) = 0;
   virtual Status SyncFile(std::string_view path) = 0;
   virtual Status SyncDirectory(std::string_view path) = 0;
-  // Bytes that an unprivileged writer could still use.
+  // Bytes that this process can still write.
   virtual Result<std::uint64_t> FreeSpace() const = 0;
   // The same for the storage that holds a path, or would hold it.
   virtual Result<std::uint64_t> FreeSpaceAt(std::string_view /*path*/) const { return FreeSpace(); }

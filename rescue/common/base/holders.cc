@@ -221,10 +221,24 @@ std::string WriterOf(dev_t device, ino_t inode) {
   return writer == 0 ? "" : ProcessName(writer);
 }
 
+// "1: FLOCK  ADVISORY  WRITE 812 fd:01:1234 0 EOF" (proc_locks(5))
+std::set<pid_t> FindFlockHolders(ino_t inode) {
+  std::set<pid_t> holders;
+  std::ifstream locks("/proc/locks");
+  for (std::string line; std::getline(locks, line);) {
+    const auto fields = WordsOf(line);
+    if (fields.size() < 6 || fields[1] != "FLOCK" || fields[3] != "WRITE") continue;
+    if (inode != 0 && !fields[5].ends_with(fmt::format(":{}", inode))) continue;
+    holders.insert(static_cast<pid_t>(std::strtol(fields[4].c_str(), nullptr, 10)));
+  }
+  return holders;
+}
+
+// Only fdinfo shows the holder of an inherited or OFD lock, but it has no locks before Linux 4.1.
 pid_t LockerOf(dev_t device, ino_t inode) {
-  return FindOwner(IsFile(device, inode), [](const fs::path& descriptor) {
-    // "1: FLOCK  ADVISORY  WRITE 812 fd:01:1234 0 EOF"
-    return !InfoOf(descriptor, "lock:").empty();
+  return FindOwner(IsFile(device, inode), [inode](const fs::path& descriptor) {
+    return !InfoOf(descriptor, "lock:").empty() ||
+           FindFlockHolders(inode).contains(NumberOf(descriptor.parent_path().parent_path()));
   });
 }
 

@@ -23,6 +23,8 @@ std::string WriterOf(dev_t device, ino_t inode);
 
 // "process 812 (etcd)"
 std::string ProcessName(pid_t process);
+// The processes that have an exclusive flock(2) on a file with this inode number, or with 0 on any.
+std::set<pid_t> FindFlockHolders(ino_t inode = 0);
 // The process that has locked this file; 0 when none can be seen.
 pid_t LockerOf(dev_t device, ino_t inode);
 // The name of its program, which the kernel cuts at 15 letters. Empty if the process is gone.

@@ -6,6 +6,7 @@
 #endif
 #include <sys/stat.h>
 
+#include "rescue/common/base/real_file_system.h"
 #include "rescue/common/base/signals_wait.h"
 
 namespace rescue {
@@ -57,6 +58,8 @@ std::expected<void, int> UnmountWithLibmount(const std::string& target, bool is_
 }  // namespace
 
 std::expected<void, int> MountAt(const MountRequest& request, const std::string& target) {
+  // A link on an untrusted disk must not lead to this machine's files.
+  if (!RealFileSystem::ConfinesPaths()) return std::unexpected(ENOSYS);
   const MountContext context = NewMountContext(target);
   if (!context || mnt_context_enable_rwonly_mount(context.get(), 1) != 0 ||
       mnt_context_set_source(context.get(), request.source.c_str()) != 0 ||

@@ -93,6 +93,7 @@ class MountedFileSystem final : public RedirectedFileSystem {
   Result<std::vector<DirectoryEntry>> List(std::string_view path) const override;
   // The smaller of both: what fits there fits in either.
   Result<std::uint64_t> FreeSpace() const override;
+  bool CanExchange() const override { return below_->CanExchange(); }
 
  private:
   Result<Place> Find(std::string_view path) const override;

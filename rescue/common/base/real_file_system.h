@@ -1,16 +1,19 @@
 // A directory of the running system as FileSystem. Every path is resolved below the directory by
 // the kernel (openat2 with RESOLVE_BENEATH), so hostile links on a rescued disk cannot lead
-// outside.
+// outside. Without that call, paths are resolved as usual, and no disk is mounted.
 #pragma once
 
 #include "rescue/common/base/base.h"
 #include "rescue/common/base/file.h"
+#include "rescue/common/base/file_calls.h"
 #include "rescue/common/base/unique_fd.h"
 
 namespace rescue {
 
 class RealFileSystem final : public FileSystem {
  public:
+  // Whether the kernel keeps paths below the directory, as it can since Linux 5.6.
+  static bool ConfinesPaths();
   // Opens an existing directory by its path on the running system.
   static Result<std::unique_ptr<RealFileSystem>> OpenRoot(const std::string& directory);
   // Opens a directory below this one; it becomes the root of the new file system.
@@ -28,6 +31,7 @@ class RealFileSystem final : public FileSystem {
   Status Truncate(std::string_view path, std::uint64_t size) override;
   Status Rename(std::string_view from, std::string_view to) override;
   Status Exchange(std::string_view first, std::string_view second) override;
+  bool CanExchange() const override;
   Status Remove(std::string_view path) override;
   Status SetAttributes(std::string_view path, const Attributes& attributes) override;
   Status SetModified(std::string_view path, TimeNs modified) override;
@@ -40,6 +44,7 @@ class RealFileSystem final : public FileSystem {
                           std::uint64_t length) override;
   void StartWriting(std::string_view path, std::uint64_t offset, std::uint64_t length) override;
   Result<std::uint64_t> FreeSpace() const override;
+  Result<DiskSpace> SpaceFor(std::uint32_t uid) const;
 
   // What a symbolic link says.
   Result<std::string> ReadLink(std::string_view path) const;

@@ -1,6 +1,7 @@
 #include "rescue/common/base/secret_bytes.h"
 
 #include <sys/mman.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <atomic>
@@ -20,8 +21,8 @@ SecretBytes::SecretBytes(std::size_t size) : size_(size) {
   void* memory =
       ::mmap(nullptr, mapped_, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
   if (memory == MAP_FAILED) throw std::bad_alloc();
-  // mlock2, because AddressSanitizer replaces mlock by nothing and the tests could not see it work.
-  if (::mlock2(memory, mapped_, 0) != 0) g_all_locked = false;
+  // AddressSanitizer replaces the function mlock by one that does nothing.
+  if (::syscall(SYS_mlock, memory, mapped_) != 0) g_all_locked = false;
   (void)::madvise(memory, mapped_, MADV_DONTDUMP);
   (void)::madvise(memory, mapped_, MADV_WIPEONFORK);
   data_ = static_cast<std::byte*>(memory);

@@ -22,7 +22,7 @@ struct WatchedView::Watch {
     if (failure) return;
     if (error.hint.empty()) {
       error.hint = error.code == "permission"
-                       ? "run the command as root"
+                       ? HintForDeniedAccess()
                        : "try again; if the error persists, copy the disk with ddrescue, which "
                          "records the unreadable sectors, and work on the copy";
     }

@@ -4,9 +4,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <cstdio>
 #include <filesystem>
 
+#include "rescue/common/base/file_calls.h"
 #include "rescue/common/base/unique_fd.h"
 
 namespace rescue {
@@ -59,8 +59,8 @@ Status WriteWhole(const std::string& path, ByteView content, bool replace, std::
   if (!fd) return FailErrno("write", path, errno);
   const bool is_there = WriteTo(fd.get(), content) && ::fchmod(fd.get(), mode) == 0 &&
                         ::fsync(fd.get()) == 0 &&
-                        ::renameat2(AT_FDCWD, unfinished.c_str(), AT_FDCWD, path.c_str(),
-                                    replace ? 0 : RENAME_NOREPLACE) == 0;
+                        RenameAt(AT_FDCWD, unfinished, AT_FDCWD, path,
+                                 replace ? RenameMode::kReplaceTarget : RenameMode::kKeepTarget);
   if (is_there) return SyncParentOf(path);
   const int error = errno;
   (void)::unlink(unfinished.c_str());

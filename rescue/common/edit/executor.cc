@@ -9,6 +9,7 @@
 #include "rescue/common/edit/journal.h"
 #include "rescue/common/edit/names.h"
 #include "rescue/common/edit/undo.h"
+#include "rescue/common/edit/without_exchange.h"
 
 namespace rescue::edit {
 namespace {
@@ -108,6 +109,15 @@ Status DiscardIncomplete(FileSystem& files, std::string_view directory,
 }
 
 // --- what is checked before the first write
+
+Result<Draft> DraftFor(const FileSystem& data, const EditList& edits, std::string_view note) {
+  const auto is_exchange = [](const Edit& edit) { return std::holds_alternative<Exchange>(edit); };
+  if (std::ranges::none_of(edits, is_exchange) || data.CanExchange()) {
+    return MakeDraft(data, edits, note);
+  }
+  ASSIGN_OR_RETURN(const EditList renames, WithoutExchange(data, edits));
+  return MakeDraft(data, renames, note);
+}
 
 Result<SpaceNeed> NeedOf(const FileView& data, const Draft& draft) {
   ASSIGN_OR_RETURN(const std::uint64_t journal_bytes, JournalBytes(data, draft));
@@ -411,7 +421,7 @@ Result<ApplyOutcome> Apply(FileSystem& data, FileSystem& journals,
   RETURN_IF_ERROR(NeedBuilder(edits, builder));
   ASSIGN_OR_RETURN(const auto present, FindJournals(journals, journal_directory));
   RETURN_IF_ERROR(RefuseUnfinished(data, present));
-  ASSIGN_OR_RETURN(const Draft draft, MakeDraft(data, edits, note));
+  ASSIGN_OR_RETURN(const Draft draft, DraftFor(data, edits, note));
   ASSIGN_OR_RETURN(const SpaceNeed need, NeedOf(data, draft));
   RETURN_IF_ERROR(CheckSpace(data, journals, journal_directory, need));
   RETURN_IF_ERROR(CheckWritable(data, draft.plan));

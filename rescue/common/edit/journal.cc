@@ -415,6 +415,11 @@ Result<Journal> WriteJournal(const NewJournal& place, const FileView& data, cons
   };
   auto journal = write();
   if (journal) return journal;
+  if (journal.error().code == "permission" || journal.error().code == "read-only") {
+    journal.error().hint = Offer(
+        "the undo journal needs a directory that this user can write to[: specify one with "
+        "<--journal> DIR]");
+  }
   if (journal.error().code != "exists") {
     FileSystem& files = place.files;
     if (created) (void)GiveUpReserve(files, place.path());

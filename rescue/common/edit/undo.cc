@@ -164,15 +164,14 @@ Status Prove(const FileSystem& data, const JournalFile& file) {
   for (std::size_t i = 0; i < plan.former.size(); ++i) {
     const Former& former = plan.former[i];
     ASSIGN_OR_RETURN(FileStatus now, data.Stat(former.path));
-    // Another user cannot restore these for a file of root's, as on a pod's volume with fsGroup.
-    if (::geteuid() != 0 && former.status.attributes.uid == 0) {
-      now.attributes.uid = 0;
-      now.modified = former.status.modified;
-    }
+    // Another user cannot give a file back to root, as on a pod's volume with fsGroup.
+    if (::geteuid() != 0 && former.status.attributes.uid == 0) now.attributes.uid = 0;
+    // The file system may have declined to set these.
+    now.attributes.xattrs = former.status.attributes.xattrs;
+    now.modified = former.status.modified;
     if (now != former.status) {
-      return NotRestored(
-          Shown(former.path),
-          "the file does not have its original size, attributes or modification time");
+      return NotRestored(Shown(former.path),
+                         "the file does not have its original size, owner or mode");
     }
     if (former.saved.empty()) continue;
     ASSIGN_OR_RETURN(const auto current, data.Open(former.path));

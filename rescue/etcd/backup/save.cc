@@ -8,6 +8,7 @@
 #include <filesystem>
 
 #include "rescue/common/base/activity.h"
+#include "rescue/common/base/file_calls.h"
 #include "rescue/common/base/signals_wait.h"
 #include "rescue/common/base/unique_fd.h"
 #include "rescue/common/base/whole_file.h"
@@ -98,12 +99,11 @@ class PartFile {
 
   // Exact, before anything is written: a snapshot that does not fit is not begun.
   Status CheckSpace(std::uint64_t size) const {
-    std::error_code error;
-    const auto space = fs::space(path_, error);
-    if (error || space.available >= size) return {};
+    const auto space = MeasureSpace(fd_.get(), ::geteuid());
+    if (!space || space->free >= size) return {};
     return Fail(ErrorKind::kRefused, "no-space",
                 fmt::format("save to {}: the snapshot needs {}, but only {} is free", out_.string(),
-                            FormatSize(size), FormatSize(space.available)),
+                            FormatSize(size), FormatSize(space->free)),
                 "specify a file on a disk with more free space");
   }
 
@@ -115,7 +115,7 @@ class PartFile {
   // meanwhile stays.
   Status Finish() {
     if (::fsync(fd_.get()) != 0) return FailErrno("flush", path_, errno);
-    if (::renameat2(AT_FDCWD, path_.c_str(), AT_FDCWD, out_.c_str(), RENAME_NOREPLACE) != 0) {
+    if (!RenameAt(AT_FDCWD, path_, AT_FDCWD, out_, RenameMode::kKeepTarget)) {
       return FailErrno("rename", path_, errno);
     }
     path_.clear();
@@ -129,7 +129,7 @@ class PartFile {
   static Status RemoveStale(const std::string& path) {
     const UniqueFd stale(::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
     if (!stale && (errno == ENOENT || errno == ENOTDIR)) return {};
-    if (stale && ::flock(stale.get(), LOCK_EX | LOCK_NB) != 0) {
+    if (stale && ::flock(stale.get(), LOCK_SH | LOCK_NB) != 0) {
       return Fail(ErrorKind::kRefused, "in-use",
                   fmt::format("save to {}: another process is saving to this file", path),
                   "wait for the other process to finish, or specify another file");

@@ -124,7 +124,7 @@ Result<node::Inventory> SearchMachine(const ScanRequest& scan) {
   return Fail(ErrorKind::kUsage, "permission",
               "cannot search for etcd's data directory: permission denied for some of the possible "
               "locations",
-              "run the command as root, for example with sudo");
+              HintForDeniedAccess());
 }
 
 std::vector<std::string> DirectoriesWithData() {

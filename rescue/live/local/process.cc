@@ -1,12 +1,12 @@
 #include "rescue/live/local/process.h"
 
-#include <poll.h>
+#include <fcntl.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <csignal>
 #include <ctime>
+#include <thread>
 
 #include "rescue/common/base/holders.h"
 #include "rescue/common/base/text_encoding.h"
@@ -15,27 +15,38 @@ namespace rescue::host {
 
 Process::Process(pid_t id) : id_(id) {
   if (id == 0) return;
-  handle_ = UniqueFd(static_cast<int>(::syscall(SYS_pidfd_open, id, 0)));
-  if (!handle_) open_error_ = errno;
+  status_ = UniqueFd(::open(fmt::format("/proc/{}/stat", id).c_str(), O_RDONLY | O_CLOEXEC));
+  if (!status_) open_error_ = errno;
   program_ = ProgramOf(id);
   name_ = ProcessName(id);
 }
 
-bool Process::WaitForExit(std::chrono::milliseconds time) const {
-  if (id_ == 0 || open_error_ == ESRCH) return true;
-  // Without a handle, as before Linux 5.3, this only sleeps.
-  pollfd entry{handle_.get(), POLLIN, 0};
-  if (::poll(&entry, 1, static_cast<int>(time.count())) > 0) return true;
-  return !handle_ && !AgeOf(id_);
+bool Process::HasExited() const {
+  constexpr std::size_t kThreadsAfterName = 17;
+  if (!status_) return id_ == 0 || open_error_ == ENOENT || open_error_ == ESRCH;
+  std::array<char, 1024> buffer{};
+  if (::pread(status_.get(), buffer.data(), buffer.size() - 1, 0) < 0) return errno == ESRCH;
+  const std::string line = buffer.data();
+  const auto fields = WordsOf(line.substr(line.rfind(')') + 1));
+  // A zombie keeps its files and locks until its other threads have exited too.
+  return fields.size() > kThreadsAfterName && fields[0] == "Z" && fields[kThreadsAfterName] == "1";
 }
 
-Status Process::Kill() const {
-  int error = open_error_;
-  if (handle_ && ::syscall(SYS_pidfd_send_signal, handle_.get(), SIGKILL, nullptr, 0) != 0) {
-    error = errno;
+bool Process::WaitForExit(std::chrono::milliseconds time) const {
+  const auto deadline = std::chrono::steady_clock::now() + time;
+  while (!HasExited()) {
+    if (std::chrono::steady_clock::now() >= deadline) return false;
+    std::this_thread::sleep_for(std::chrono::milliseconds(2));
   }
-  if (error == 0 || error == ESRCH) return {};
-  return FailErrno("kill", name_, error);
+  return true;
+}
+
+// IDs are handed out in turn, so this one is not reused between the check and the signal.
+Status Process::Kill() const {
+  if (HasExited()) return {};
+  if (!status_) return FailErrno("kill", name_, open_error_);
+  if (::kill(id_, SIGKILL) == 0 || errno == ESRCH) return {};
+  return FailErrno("kill", name_, errno);
 }
 
 // The start time is field 22 of proc_pid_stat(5), in clock ticks since boot.

@@ -1,5 +1,4 @@
-// A handle on one process. A signal that is sent through it cannot reach a later process that has
-// been given the same ID.
+// A handle on one process, which is not confused with a later process that has the same ID.
 #pragma once
 
 #include <sys/types.h>
@@ -27,9 +26,11 @@ class Process {
   Status Kill() const;
 
  private:
+  bool HasExited() const;
+
   pid_t id_ = 0;
-  UniqueFd handle_;     // pidfd_open(2)
-  int open_error_ = 0;  // the errno, if there is no handle
+  UniqueFd status_;     // /proc/ID/stat, which cannot be read once this very process is gone
+  int open_error_ = 0;  // the errno, if that could not be opened
   std::string program_;
   std::string name_;
 };

@@ -1,8 +1,9 @@
 #include "rescue/live/local/rejoin_site.h"
 
 #include <fcntl.h>
+#include <linux/fs.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <filesystem>
@@ -16,6 +17,7 @@
 #include "rescue/live/cluster/peer_probe.h"
 #include "rescue/live/network/message.h"
 #include "rescue/live/network/sockets.h"
+#include "rescue/repair/datadir/etcd_user.h"
 #include "rescue/repair/datadir/rejoin_marker.h"
 #include "rescue/repair/observe/node_state.h"
 
@@ -28,6 +30,7 @@ using causes::RejoinObstacle;
 constexpr std::uint64_t kNewWalBytes = std::uint64_t{2} * 64'000'000;
 constexpr std::uint64_t kNewInodes = 16;
 
+using datadir::FindEtcdUser;
 using node::EtcdUser;
 
 std::optional<struct stat> StatusOfPath(const std::string& path) {
@@ -38,20 +41,6 @@ std::optional<struct stat> StatusOfPath(const std::string& path) {
 std::string NearestExisting(std::string path) {
   while (!path.empty() && !StatusOfPath(path)) path = ParentPath(path);
   return path.empty() ? "/" : path;
-}
-
-// Without a unit, etcd's user is the one who owns its files. In a pod, the volume itself may belong
-// to root.
-std::optional<EtcdUser> FindEtcdUser(const datadir::Target& target) {
-  if (target.node && target.node->layout.user) return target.node->layout.user;
-  const std::string data = datadir::RealPathOf(target);
-  for (const std::string& path : {data + "/member", data}) {
-    const auto status = StatusOfPath(path);
-    if (status && status->st_uid != 0) {
-      return EtcdUser{std::to_string(status->st_uid), status->st_uid, status->st_gid};
-    }
-  }
-  return std::nullopt;
 }
 
 // `wanted` has the bits of "others". The user may be in any group, or be named in an ACL.
@@ -99,14 +88,17 @@ std::optional<RejoinObstacle> FindUnwritable(const datadir::Target& target) {
 }
 
 std::optional<RejoinObstacle> FindUnchangeable(const std::string& path) {
-  struct statx status{};
-  if (::statx(AT_FDCWD, path.c_str(), 0, STATX_TYPE, &status) != 0) return std::nullopt;
+  const auto status = StatusOfPath(path);
+  if (!status) return std::nullopt;
   const std::string shown = Printable(path, 200);
-  if ((status.stx_attributes & (STATX_ATTR_IMMUTABLE | STATX_ATTR_APPEND)) != 0) {
+  const UniqueFd fd(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+  long flags = 0;
+  if (::ioctl(fd.get(), FS_IOC_GETFLAGS, &flags) == 0 &&
+      (flags & (FS_IMMUTABLE_FL | FS_APPEND_FL)) != 0) {
     return RejoinObstacle{shown + " is immutable or append-only",
                           {{.command = "chattr -ia " + ShellWord(path)}}};
   }
-  if (!S_ISDIR(status.stx_mode) || ::faccessat(AT_FDCWD, path.c_str(), W_OK, AT_EACCESS) == 0) {
+  if (!S_ISDIR(status->st_mode) || ::access(path.c_str(), W_OK) == 0) {
     return std::nullopt;
   }
   if (errno == EROFS) {
@@ -115,7 +107,7 @@ std::optional<RejoinObstacle> FindUnchangeable(const std::string& path) {
                                         "file system read-write"}}};
   }
   return RejoinObstacle{"this user may not write to " + shown,
-                        {{.sentence = "become root or etcd's user"}}};
+                        {{.sentence = std::string(HintForDeniedAccess())}}};
 }
 
 std::optional<RejoinObstacle> FindImmovable(const datadir::Target& target) {
@@ -147,10 +139,11 @@ std::optional<std::uint64_t> FreeBytesForDatabase(const datadir::Target& target)
   const std::array paths = {NearestExisting(directories[1]), NearestExisting(directories[2])};
   std::array<std::uint64_t, 2> free = {};
   for (std::size_t i = 0; i < paths.size(); ++i) {
-    struct statvfs space{};
-    if (::statvfs(paths[i].c_str(), &space) != 0) return std::nullopt;
-    if (space.f_files > 0 && space.f_favail < kNewInodes) return 0;
-    free[i] = std::uint64_t{space.f_bavail} * space.f_frsize;
+    const auto files = RealFileSystem::OpenRoot(paths[i]);
+    const auto space = files ? (*files)->SpaceFor(datadir::EtcdUidOf(target)) : Fail(files.error());
+    if (!space) return std::nullopt;
+    if (space->free_inodes < kNewInodes) return 0;
+    free[i] = space->free;
   }
   if (free[1] < kNewWalBytes) return 0;
   const auto database = StatusOfPath(paths[0]);

@@ -114,18 +114,6 @@ std::string FilePathHere(pid_t process, const fs::path& path) {
   return parent.empty() ? "" : (fs::path(parent) / path.filename()).string();
 }
 
-// "1: FLOCK  ADVISORY  WRITE 812 fd:01:1234 0 EOF" (proc_locks(5))
-std::set<pid_t> FindLockHolders() {
-  std::set<pid_t> holders;
-  std::ifstream locks("/proc/locks");
-  for (std::string line; std::getline(locks, line);) {
-    const auto fields = WordsOf(line);
-    if (fields.size() < 5 || fields[1] != "FLOCK" || fields[3] != "WRITE") continue;
-    holders.insert(static_cast<pid_t>(std::strtol(fields[4].c_str(), nullptr, 10)));
-  }
-  return holders;
-}
-
 // Reads only the names of the open files, because their file systems may hang.
 std::vector<std::string> FindOpenDataDirectories(pid_t process) {
   constexpr std::string_view kDatabase = "/member/snap/db";
@@ -238,7 +226,7 @@ std::vector<Running> RunningEtcds() {
 
 std::vector<std::string> FindLockedDirectories() {
   std::vector<std::string> directories;
-  for (const pid_t process : FindLockHolders()) {
+  for (const pid_t process : host::FindFlockHolders()) {
     if (host::ProgramOf(process) == "etcd-rescue") continue;
     for (const std::string& seen : FindOpenDataDirectories(process)) {
       const std::string here =

@@ -14,8 +14,6 @@
 namespace rescue::host {
 namespace {
 
-constexpr const char* kOwnNamespace = "/proc/thread-self/ns/net";
-
 // A thread does not inherit thread-local variables, but it does inherit its network namespace.
 struct EnteredNetworks {
   std::mutex mutex;
@@ -60,13 +58,13 @@ class EnteredNetwork {
   EnteredNetwork& operator=(const EnteredNetwork&) = delete;
 
  private:
-  const ino_t id_ = IdOfNamespace(kOwnNamespace);
+  const ino_t id_ = IdOfNamespace(PathOfThisThread("ns/net"));
 };
 
 }  // namespace
 
 bool SharesNetworkWith(pid_t process) {
-  const ino_t own = IdOfNamespace(kOwnNamespace);
+  const ino_t own = IdOfNamespace(PathOfThisThread("ns/net"));
   const ino_t its = IdOfNamespace(NamespaceOf(process));
   return own == 0 || its == 0 || own == its;
 }
@@ -119,7 +117,7 @@ void RunIn(const std::optional<Network>& network, const std::function<void()>& w
 std::shared_ptr<const NameService> EnteredNameService() {
   const std::scoped_lock lock(Entered().mutex);
   if (Entered().by_namespace.empty()) return nullptr;
-  const auto found = Entered().by_namespace.find(IdOfNamespace(kOwnNamespace));
+  const auto found = Entered().by_namespace.find(IdOfNamespace(PathOfThisThread("ns/net")));
   return found == Entered().by_namespace.end() ? nullptr : found->second;
 }
 

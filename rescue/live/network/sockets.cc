@@ -5,6 +5,7 @@
 #include <net/if.h>
 #include <sys/socket.h>
 #include <sys/un.h>
+#include <unistd.h>
 
 #include <fstream>
 
@@ -127,11 +128,17 @@ bool IsListenedTo(unsigned port) {
   });
 }
 
+// /proc/thread-self is from Linux 3.17. Unlike the thread's ID, it fits any PID namespace.
+std::string PathOfThisThread(std::string_view entry) {
+  if (::access("/proc/thread-self", F_OK) == 0) return fmt::format("/proc/thread-self/{}", entry);
+  return fmt::format("/proc/{}/{}", ::gettid(), entry);
+}
+
 // Not by trying to bind to it: a node with a virtual address may bind to any (ip_nonlocal_bind).
 std::vector<std::string> RemoteHostsAt(unsigned port) {
   std::set<std::string> hosts;
-  for (const char* table : {"/proc/thread-self/net/tcp", "/proc/thread-self/net/tcp6"}) {
-    std::ifstream file(table);
+  for (const char* table : {"net/tcp", "net/tcp6"}) {
+    std::ifstream file(PathOfThisThread(table));
     std::string line;
     std::getline(file, line);  // names of the columns
     while (std::getline(file, line)) {

@@ -9,6 +9,9 @@
 
 namespace rescue::host {
 
+// Returns the path of an entry in the calling thread's directory below /proc.
+std::string PathOfThisThread(std::string_view entry);
+
 // IPv4 as IPv6 has it (::ffff:a.b.c.d), in the order of the network.
 using IpAddress = std::array<std::byte, 16>;
 // Of "10.0.0.1" and "fd00::1"; nothing for a name.

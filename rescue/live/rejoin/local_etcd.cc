@@ -5,8 +5,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <filesystem>
-
 #include "rescue/advice/node/node_commands.h"
 #include "rescue/common/base/text_encoding.h"
 #include "rescue/common/base/whole_file.h"
@@ -107,12 +105,10 @@ Status MoveManifestBack(const std::string& from, const std::string& to) {
   ASSIGN_OR_RETURN(const bool is_back, Exists(*destination, LastName(to)));
   if (is_back) return {};
   ASSIGN_OR_RETURN(const auto source, RealFileSystem::OpenRoot(ParentPath(from) + "/"));
-  std::error_code error;
-  std::filesystem::rename(from, to, error);
-  if (error == std::errc::cross_device_link) {
+  if (!RenameAt(AT_FDCWD, from, AT_FDCWD, to, RenameMode::kKeepTarget)) {
+    if (errno != EXDEV) return FailErrno("rename", from, errno);
     return MoveManifestAcross(*source, LastName(from), *destination, LastName(to));
   }
-  if (error) return FailErrno("rename", from, error.value());
   RETURN_IF_ERROR(destination->SyncDirectory(""));
   return source->SyncDirectory("");
 }

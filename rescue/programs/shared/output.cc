@@ -59,8 +59,8 @@ void PrintErrorWithAdvice(const Error& error,
                               return line.label == "evidence" && line.text.text() == error.message;
                             }) > 0;
   const bool has_next = compat::Contains(advice, "next", &report::AnswerLine::label);
-  const bool next_has_sudo = has_next && is_diagnosed && error.code == "permission";
-  if (!error.hint.empty() && !next_has_sudo) {
+  const bool next_changes_user = has_next && is_diagnosed && error.code == "permission";
+  if (!error.hint.empty() && !next_changes_user) {
     talk.Line(has_next ? "  hint: " + error.hint.text() : text.back());
   }
   talk.Lines(report::ToText(advice));

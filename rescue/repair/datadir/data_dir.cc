@@ -14,6 +14,7 @@
 #include "rescue/common/base/mounted_file_system.h"
 #include "rescue/common/base/step_list.h"
 #include "rescue/common/base/watched_view.h"
+#include "rescue/common/edit/without_exchange.h"
 #include "rescue/etcd/backup/restore_builder.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/raftlog/log.h"
@@ -44,12 +45,20 @@ std::unexpected<Error> InUse(std::string_view path, const UniqueFd& fd, const no
             locker));
   }
   const std::string stop = node::StopCommand(host).InProse();
-  return Fail(ErrorKind::kRefused, "in-use",
-              fmt::format("cannot lock {}: etcd is running: {}", path,
-                          locker == 0 ? "the etcd process is not visible to etcd-rescue" : who),
-              stop.empty() ? "stop etcd, then run this command again"
-                           : fmt::format("stop etcd: {}; when {}, run this command again", stop,
-                                         node::HowToSeeStop(host)));
+  const std::string hint = stop.empty()
+                               ? "stop etcd, then run this command again"
+                               : fmt::format("stop etcd: {}; when {}, run this command again", stop,
+                                             node::HowToSeeStop(host));
+  if (locker != 0) {
+    return Fail(ErrorKind::kRefused, "in-use",
+                fmt::format("cannot lock {}: etcd is running: {}", path, who), hint);
+  }
+  return Fail(
+      ErrorKind::kRefused, "in-use",
+      fmt::format("cannot lock {}: the process that holds the lock is not visible here, so it runs "
+                  "in another container or on another machine",
+                  path),
+      "if another machine has mounted this volume, stop the process there. Otherwise " + hint);
 }
 
 bool WouldBlock() { return errno == EWOULDBLOCK || errno == EAGAIN || errno == EACCES; }
@@ -61,15 +70,13 @@ Result<UniqueFd> LockSegment(const RealFileSystem& files, const std::string& pat
   struct flock lock{};
   lock.l_type = F_WRLCK;
   lock.l_whence = SEEK_SET;
-  if (exclusive) {
-    if (::fcntl(fd.get(), F_OFD_SETLK, &lock) == 0) return fd;
-    if (WouldBlock()) return InUse(path, fd, node);
-    return FailErrno("lock", path, errno);
+  if (::fcntl(fd.get(), exclusive ? F_OFD_SETLK : F_OFD_GETLK, &lock) == 0) {
+    if (exclusive || lock.l_type == F_UNLCK) return fd;
+    return InUse(path, fd, node);
   }
-  if (::fcntl(fd.get(), F_OFD_GETLK, &lock) != 0)
-    return FailErrno("query the lock on", path, errno);
-  if (lock.l_type != F_UNLCK) return InUse(path, fd, node);
-  return fd;
+  // Where the kernel lacks these locks, etcd uses flock for its WAL too.
+  if (errno == EINVAL) return LockBackend(files, path, exclusive ? LOCK_EX : LOCK_SH, node);
+  return WouldBlock() ? InUse(path, fd, node) : FailErrno("lock", path, errno);
 }
 
 Result<JournalPlace> PlaceOnMachine(const fs::path& directory) {
@@ -198,7 +205,9 @@ Status RefuseInside(const DataPlaces& places, const RealFileSystem& files, std::
 
 Result<UniqueFd> LockBackend(const RealFileSystem& files, std::string_view path, int operation,
                              const node::Node& host) {
-  ASSIGN_OR_RETURN(UniqueFd fd, files.OpenDescriptor(path, O_RDONLY));
+  // NFS grants an exclusive lock only on a file that is open for writing.
+  ASSIGN_OR_RETURN(UniqueFd fd,
+                   files.OpenDescriptor(path, operation == LOCK_EX ? O_RDWR : O_RDONLY));
   if (::flock(fd.get(), operation | LOCK_NB) == 0) return fd;
   if (WouldBlock()) return InUse(path, fd, host);
   return FailErrno("lock", path, errno);
@@ -206,7 +215,10 @@ Result<UniqueFd> LockBackend(const RealFileSystem& files, std::string_view path,
 
 Result<UniqueFd> LockDirectory(const DataPlaces& places) {
   ASSIGN_OR_RETURN(UniqueFd fd, places.directory->OpenDescriptor("", O_RDONLY | O_DIRECTORY));
-  if (::flock(fd.get(), LOCK_EX | LOCK_NB) == 0) return fd;
+  // etcd needs no lock on a directory, so a file system need not offer one.
+  if (::flock(fd.get(), LOCK_EX | LOCK_NB) == 0 || IsNotOffered(errno) || errno == EBADF) {
+    return fd;
+  }
   return Fail(ErrorKind::kRefused, "in-use",
               "cannot lock the data directory: another etcd-rescue process is using it",
               "wait for that process to finish");
@@ -514,6 +526,9 @@ struct LeftBehind {
   std::string_view way;
 };
 constexpr LeftBehind kLeftBehind[] = {
+    {edit::kStartBlocker,
+     "if the undo journal is lost, give any directory whose name ends with .before-exchange its "
+     "old name back, and only then remove .touch"},
     {etcd::kGuardPath,
      "if the undo journal is lost, use the copy in member/wal/before-restore or a backup"},
     {backup::kFreshMember,
@@ -545,7 +560,8 @@ Status RefuseUnfinished(const Target& target, std::optional<etcd::Plan>* finish)
   }
   for (const auto& [path, way] : kLeftBehind) {
     ASSIGN_OR_RETURN(const bool there, Exists(*target.data, path));
-    if (!there) continue;
+    // etcd's own file of that name is harmless.
+    if (!there || (path == edit::kStartBlocker && !target.data->List(path))) continue;
     const Prose hint =
         Offer("[run undo with the same <--journal> as the interrupted restore]; {}", way);
     return WithSteps(

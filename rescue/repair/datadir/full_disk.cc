@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "rescue/etcd/raftlog/log.h"
+#include "rescue/repair/datadir/etcd_user.h"
 
 namespace rescue::datadir {
 namespace {
@@ -58,15 +59,24 @@ std::uint64_t SpaceToStart(const FileView& data, KeptFiles kept) {
   return needed;
 }
 
+Result<DiskSpace> SpaceForEtcd(const Target& target) {
+  const std::uint32_t uid = EtcdUidOf(target);
+  ASSIGN_OR_RETURN(DiskSpace space, target.places.directory->SpaceFor(uid));
+  if (target.places.log == nullptr) return space;
+  ASSIGN_OR_RETURN(const DiskSpace for_wal, target.places.log->SpaceFor(uid));
+  space.free = std::min(space.free, for_wal.free);
+  space.free_inodes = std::min(space.free_inodes, for_wal.free_inodes);
+  return space;
+}
+
 Steps FreeDiskStep(const Target& target, const FileView& machine) {
   if (target.volume != nullptr) return {};
-  const auto free = std::min(target.data->FreeSpaceAt("member/snap/db").value_or(kSegment),
-                             target.data->FreeSpaceAt("member/wal").value_or(kSegment));
-  if (free >= kSegment) return {};
+  const auto space = SpaceForEtcd(target);
+  if (!space || space->free >= kSegment) return {};
   Steps steps = {{.sentence = fmt::format("free up space on etcd's disk, but delete no etcd files: "
                                           "only {} is free, and etcd exits if "
                                           "it cannot allocate {}",
-                                          FormatSize(free), FormatSize(kSegment))}};
+                                          FormatSize(space->free), FormatSize(kSegment))}};
   const std::uint64_t storage = target.data->StorageOf("member");
   for (const Spare& spare : kSpares) {
     if (machine.StorageOf(spare.path) != storage) continue;

@@ -18,6 +18,9 @@ struct KeptFiles {
 // Returns the free space that etcd needs to start and to accept writes.
 std::uint64_t SpaceToStart(const FileView& data, KeptFiles kept = {});
 
+// Returns what etcd's user can still write, to the fuller one of its file systems.
+Result<DiskSpace> SpaceForEtcd(const Target& target);
+
 // Returns the steps that free space on this machine, or none if there is enough. `machine` is the
 // node's root, as MachineFiles() gives it.
 Steps FreeDiskStep(const Target& target, const FileView& machine);

@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <ranges>
 
+#include "rescue/common/base/mount_table.h"
 #include "rescue/etcd/bolt/database.h"
 #include "rescue/etcd/mvcc/key_record.h"
 
@@ -108,14 +109,15 @@ Result<std::vector<std::string>> FindUnfinishedRejoins(const FileView& data) {
 bool IsMountPoint(const std::string& path) {
   // A bind mount has the device number of its source, and a btrfs subvolume has its own without
   // being mounted. A rename leaves neither.
-  struct statx own{};
-  struct statx parent{};
-  if (::statx(AT_FDCWD, path.c_str(), AT_SYMLINK_NOFOLLOW, 0, &own) != 0 ||
-      ::statx(AT_FDCWD, ParentPath(path).c_str(), 0, 0, &parent) != 0) {
+  struct stat own{};
+  struct stat parent{};
+  if (::lstat(path.c_str(), &own) != 0 || ::stat(ParentPath(path).c_str(), &parent) != 0) {
     return false;
   }
-  return (own.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0 ||
-         own.stx_dev_major != parent.stx_dev_major || own.stx_dev_minor != parent.stx_dev_minor;
+  std::error_code error;
+  const std::string real = std::filesystem::canonical(ParentPath(path), error) / LastName(path);
+  return own.st_dev != parent.st_dev ||
+         compat::Contains(MountsIn("/proc/self/mountinfo"), real, &MountEntry::target);
 }
 
 std::string RealPathOf(const Target& target) {

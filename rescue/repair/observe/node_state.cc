@@ -1,11 +1,11 @@
 #include "rescue/repair/observe/node_state.h"
 
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 
 #include "rescue/advice/node/node_commands.h"
 #include "rescue/advice/node/quota.h"
 #include "rescue/common/base/linked_files.h"
+#include "rescue/repair/datadir/full_disk.h"
 #include "rescue/repair/datadir/rejoin_marker.h"
 
 namespace rescue::observe {
@@ -202,13 +202,10 @@ causes::Access CheckAccess(const datadir::Target& target, const NodeView& node) 
     }
   }
   if (!target.data) return access;
-  const std::uint64_t free =
-      std::min(target.data->FreeSpaceAt(etcd::kBackendPath).value_or(kWalSegmentSize),
-               target.data->FreeSpaceAt(etcd::kLogDirectory).value_or(kWalSegmentSize));
-  if (free < kWalSegmentSize) access.free_bytes = free;
-  struct statvfs space{};
-  access.lacks_inodes = target.volume == nullptr && ::statvfs(target.name.c_str(), &space) == 0 &&
-                        space.f_files > 0 && space.f_favail == 0;
+  if (const auto space = datadir::SpaceForEtcd(target)) {
+    if (space->free < kWalSegmentSize) access.free_bytes = space->free;
+    access.lacks_inodes = target.volume == nullptr && space->free_inodes == 0;
+  }
   access.is_sqlite_recent = !access.sqlite.empty() && IsSqliteRecent(target, node);
   access.refusals = FindRefusals(target);
   NoteRejoins(target, access);

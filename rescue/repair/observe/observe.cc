@@ -1,10 +1,13 @@
 #include "rescue/repair/observe/observe.h"
 
+#include <unistd.h>
+
 #include <future>
 
 #include "rescue/common/base/activity.h"
 #include "rescue/etcd/inspect/read_keys.h"
 #include "rescue/repair/datadir/changing_files.h"
+#include "rescue/repair/datadir/etcd_user.h"
 #include "rescue/repair/datadir/rescue_records.h"
 #include "rescue/repair/observe/certificate_checks.h"
 #include "rescue/repair/observe/commands.h"
@@ -52,7 +55,13 @@ class Observer {
       seen().access.deleted_files = error;
     } else if (seen().access.missing_wal.text.empty()) {
       seen().access.unreadable = error.message;
-      seen().access.needs_root = error.code == "permission";
+      if (error.code != "permission") return;
+      seen().access.needs_root = ::geteuid() != 0;
+      if (const auto owner = datadir::FindEtcdUser(target_);
+          owner && ::geteuid() == 0 && owner->uid != 0) {
+        seen().access.as_owner =
+            fmt::format("setpriv --reuid={} --regid={} --clear-groups", owner->uid, owner->gid);
+      }
     }
   }
 

@@ -10,19 +10,16 @@ constexpr std::size_t kMaxNamedPaths = 3;
 
 std::string ShownPath(const std::string& path) { return "/" + Printable(path, 100); }
 
-// "/var/log/big (70.0 MiB), /var/log/old (2.0 MiB) and 4 more files"
+// "/var/log/big (70.0 MiB) and /var/log/old (2.0 MiB)"
 std::string ListPaths(std::span<const PathSize> paths) {
   std::vector<std::string> named;
-  for (const auto& [path, bytes] : paths.first(std::min(paths.size(), kMaxNamedPaths))) {
+  for (const auto& [path, bytes] : paths) {
     named.push_back(fmt::format("{} ({})", ShownPath(path), FormatSize(bytes)));
-  }
-  if (paths.size() > kMaxNamedPaths) {
-    named.push_back(Plural(paths.size() - kMaxNamedPaths, "# more file", "# more files"));
   }
   return JoinWithAnd(named);
 }
 
-std::string DescribeDeletion(const std::vector<PathSize>& deleted) {
+std::string SummarizeFiles(const std::vector<PathSize>& deleted) {
   if (deleted.size() <= kMaxNamedPaths) return ListPaths(deleted);
   std::uint64_t bytes = 0;
   std::vector<std::string> directories;
@@ -40,6 +37,17 @@ std::string DescribeDeletion(const std::vector<PathSize>& deleted) {
   }
   return fmt::format("{} ({}) in {}", Plural(deleted.size(), "# file", "# files"),
                      FormatSize(bytes), JoinWithAnd(directories));
+}
+
+// Current logs are never summarized.
+std::string DescribeDeletion(const DiskPreparation& preparation) {
+  const std::vector<PathSize>& current = preparation.current_logs;
+  std::vector<PathSize> others = preparation.deleted;
+  std::erase_if(others, [&](const PathSize& file) { return compat::Contains(current, file); });
+  if (current.empty()) return SummarizeFiles(others);
+  return fmt::format("the current {} {}{}", Plural(current.size(), "log", "logs"),
+                     ListPaths(current),
+                     others.empty() ? "" : ", besides " + SummarizeFiles(others));
 }
 
 nlohmann::json PathsJson(const std::vector<PathSize>& paths) {
@@ -112,9 +120,13 @@ std::vector<AnswerLine> PreparationLines(const DiskPreparation& preparation) {
   }
   if (!preparation.deleted.empty()) {
     lines.push_back({"space", Describe(*preparation.full)});
-    lines.push_back({"deleted",
-                     DescribeDeletion(preparation.deleted) + ", which undo does not restore", false,
-                     kBad});
+    lines.push_back(
+        {"deleted", DescribeDeletion(preparation) + ", which undo does not restore", false, kBad});
+    if (preparation.is_low_for_kubelet) {
+      lines.push_back({"warning",
+                       "less than 15 % stays free, so a kubelet would evict pods: make more room "
+                       "soon after the boot"});
+    }
   }
   if (preparation.initialized_bytes > 0) {
     lines.push_back({"size", fmt::format("the disk is larger than its file system, so its last {} "

@@ -35,9 +35,11 @@ struct FullDisk {
 struct DiskPreparation {
   std::uint64_t initialized_bytes = 0;  // at the end of a larger copy
   std::vector<CorruptFile> corrupt;
-  bool overwrites_corrupt = false;  // with zeros
-  std::optional<FullDisk> full;     // as it was found
-  std::vector<PathSize> deleted;    // to make room
+  bool overwrites_corrupt = false;     // with zeros
+  std::optional<FullDisk> full;        // as it was found
+  std::vector<PathSize> deleted;       // to make room
+  std::vector<PathSize> current_logs;  // those of them that were still in use
+  bool is_low_for_kubelet = false;     // the free space that remains
 
   bool changes_disk() const { return initialized_bytes > 0 || needs_consent(); }
   bool needs_consent() const { return overwrites_corrupt || !deleted.empty(); }

@@ -62,9 +62,7 @@ class Disk final : public Place {
   Result<bool> MakeRoom(const RoomWanted& wanted) override {
     return preparer_.MakeRoom(*volume_, target_, wanted);
   }
-  Status Review(Rehearsed& rehearsed) override {
-    return preparer_.Review(*volume_, target_, rehearsed);
-  }
+  Status Review(Rehearsed& rehearsed) override { return preparer_.Review(target_, rehearsed); }
   Status WeighOtherDisks(Planned& planned) override { return attached_.Weigh(planned); }
   void RestateLosses(etcd::Plan& plan) const override { attached_.AddLossesTo(plan); }
   Result<bool> OpenToWrite(const etcd::Plan* plan) override;
@@ -402,7 +400,7 @@ BootQuestion Disk::AskBoot(BootSafety::Basis basis) const {
   question.damage = found_.damage;
   question.unfinished_journal = Unfinished();
   question.failed_probe = volume_->failed_probe();
-  question.lack_of_space = preparer_.DescribeShortage(*volume_, target_);
+  question.lack_of_space = preparer_.DescribeShortage(target_);
   if (access_ != disk::Access::kReadWrite) {
     question.awaits_preparation = needs_preparation() || !preparer_.facts().corrupt.empty();
     question.has_uninitialized_end = volume_->initialized_bytes() > 0 && !needs_preparation();
@@ -426,7 +424,7 @@ BootSafety Disk::JudgeOpenVolume() const {
 // Where the node's boot is judged, that verdict names a lack of space.
 report::Site Disk::Describe(const etcd::Plan* plan) const {
   report::Site site = Place::Describe(plan);
-  std::string shortage = preparer_.DescribeShortage(*volume_, target_);
+  std::string shortage = preparer_.DescribeShortage(target_);
   if (!shortage.empty() && JudgeOpenVolume().answer != BootSafety::Answer::kNo) {
     site.full_disk = {{.sentence = std::move(shortage)}};
   }
@@ -483,7 +481,7 @@ Status Disk::Close(Status done, const etcd::Plan* /*plan*/, report::Closed& resu
   if (!volume_) return done;
   if (done) return context_.Do(Stage::kClose, [&] { return CloseAndJudge(result); });
   Error error = std::move(done).error();
-  if (target_.data) error = preparer_.Explain(*volume_, target_, std::move(error));
+  if (target_.data) error = preparer_.Explain(target_, std::move(error));
   if (const auto view = volume_->CheckView(); !view) error = view.error();
   auto report = CloseVolume();
   if (report) {

@@ -63,8 +63,7 @@ Result<bool> DiskPreparer::MakeRoom(disk::Volume& volume, const datadir::Target&
   return space_.MakeRoom(volume, target, wanted);
 }
 
-Status DiskPreparer::Review(const disk::Volume& volume, const datadir::Target& target,
-                            report::Rehearsed& rehearsed) {
+Status DiskPreparer::Review(const datadir::Target& target, report::Rehearsed& rehearsed) {
   if (access_ == disk::Access::kScratchView && OverwritesSectors()) {
     RETURN_IF_ERROR(sectors_.Overwrite(target));
   }
@@ -75,7 +74,7 @@ Status DiskPreparer::Review(const disk::Volume& volume, const datadir::Target& t
   Status fits =
       edit::CheckSpace(*target.data, *target.journal.files, target.journal.directory, need);
   if (fits || request_.command != Command::kPlan || request_.change.shows_preparation) return fits;
-  rehearsed.apply_refusal = Explain(volume, target, std::move(fits).error());
+  rehearsed.apply_refusal = Explain(target, std::move(fits).error());
   return {};
 }
 
@@ -98,21 +97,18 @@ report::DiskPreparation DiskPreparer::facts() const {
   preparation.initialized_bytes = initialized_bytes_;
   preparation.corrupt = sectors_.files();
   preparation.overwrites_corrupt = !preparation.corrupt.empty() && OverwritesSectors();
-  preparation.full = space_.as_found();
-  preparation.deleted = space_.deleted();
+  space_.Describe(preparation);
   return preparation;
 }
 
-std::string DiskPreparer::DescribeShortage(const disk::Volume& volume,
-                                           const datadir::Target& target) const {
-  const auto full = space_.FindShortage(volume, target);
+std::string DiskPreparer::DescribeShortage(const datadir::Target& target) const {
+  const auto full = space_.FindShortage(target);
   if (!full) return {};
   return fmt::format("etcd would exit, because {}; {}", report::Describe(*full),
                      report::DescribeWayToMakeRoom(*full));
 }
 
-Error DiskPreparer::Explain(const disk::Volume& volume, const datadir::Target& target,
-                            Error error) const {
+Error DiskPreparer::Explain(const datadir::Target& target, Error error) const {
   const auto corrupt = sectors_.files();
   if (IsReadError(error) && !corrupt.empty() && NeedsPlan(request_.command) && !ReadsZeros()) {
     Error refusal(ErrorKind::kRefused, kCorruptSector, report::DescribeCorruption(corrupt),
@@ -122,9 +118,8 @@ Error DiskPreparer::Explain(const disk::Volume& volume, const datadir::Target& t
     refusal.retry = {{"--accept", std::string(kCorruptSector)}};
     return refusal;
   }
-  const auto full = error.code == "no-space" && space_.as_found()
-                        ? space_.FindShortage(volume, target)
-                        : std::nullopt;
+  const auto full =
+      error.code == "no-space" && space_.as_found() ? space_.FindShortage(target) : std::nullopt;
   if (!full) return error;
   error.message += "; " + report::Describe(*full);
   error.hint = report::DescribeWayToMakeRoom(*full);

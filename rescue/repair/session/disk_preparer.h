@@ -23,8 +23,7 @@ class DiskPreparer {
   Result<bool> MakeRoom(disk::Volume& volume, const datadir::Target& target,
                         const RoomWanted& wanted);
   // Checks that the plan fits, and readies a scratch view for its rehearsal.
-  Status Review(const disk::Volume& volume, const datadir::Target& target,
-                report::Rehearsed& rehearsed);
+  Status Review(const datadir::Target& target, report::Rehearsed& rehearsed);
   // Error: kRefused "plan-stale" if the operator has confirmed another preparation.
   Status CheckConfirmed() const;
 
@@ -32,9 +31,9 @@ class DiskPreparer {
 
   report::DiskPreparation facts() const;
   // Why etcd would not start on this volume, and what to do; "" if there is enough space.
-  std::string DescribeShortage(const disk::Volume& volume, const datadir::Target& target) const;
+  std::string DescribeShortage(const datadir::Target& target) const;
   // Gives an error that a full disk or a corrupt sector has caused the way past it.
-  Error Explain(const disk::Volume& volume, const datadir::Target& target, Error error) const;
+  Error Explain(const datadir::Target& target, Error error) const;
 
  private:
   bool ReadsZeros() const;

@@ -1,5 +1,7 @@
 #include "rescue/repair/session/disposable_files.h"
 
+#include <sys/stat.h>
+
 #include <deque>
 
 namespace rescue::session {
@@ -73,6 +75,21 @@ bool IsRotatedLog(std::string_view name) {
          (name[number] == '.' || name[number] == '-');
 }
 
+// mysql-bin.000042 and mysql-bin.index are a database's data, although they are in /var/log.
+bool IsBinaryLog(std::string_view name) {
+  constexpr std::size_t kDigits = 6;
+  const std::string_view ending = name.substr(name.rfind('.') + 1);
+  return ending == "index" || (ending.size() == kDigits &&
+                               ending.find_first_not_of("0123456789") == std::string_view::npos);
+}
+
+// Deleting one of several hard links frees nothing.
+bool HasOtherNames(const FileView& volume, const std::string& path) {
+  const auto file = volume.Open(path);
+  struct stat status{};
+  return file && ::fstat((*file)->descriptor(), &status) == 0 && status.st_nlink > 1;
+}
+
 bool MayBeEtcdData(const FileView& volume, const std::string& path) {
   constexpr std::string_view kWords[] = {"backup", "snap", "member/", ".db",  ".wal",
                                          ".tar",   ".tgz", "Full-",   "Incr-"};
@@ -106,7 +123,8 @@ std::vector<DisposableFile> FindDisposableFiles(const FileView& volume,
     for (PathSize& file : ListFilesBelow(volume, JoinPath(var, directory))) {
       const auto keeps = [&](std::string_view top) { return IsAtOrBelow(file.path, top); };
       if (keeps(data_directory) || std::ranges::any_of(kept, keeps) ||
-          MayBeEtcdData(volume, file.path)) {
+          MayBeEtcdData(volume, file.path) || HasOtherNames(volume, file.path) ||
+          (directory == kNodeLogs && IsBinaryLog(file.path))) {
         continue;
       }
       const bool is_old = directory != kNodeLogs || IsRotatedLog(LastName(file.path));
@@ -120,6 +138,20 @@ std::vector<DisposableFile> FindDisposableFiles(const FileView& volume,
            std::tie(b.kind, a.file.bytes, b.file.path);
   });
   return found;
+}
+
+std::optional<DisposableFile> TakeBestFit(std::vector<DisposableFile>& files,
+                                          DisposableFile::Kind kind, std::uint64_t bytes) {
+  const auto best = std::ranges::min_element(files, {}, [&](const DisposableFile& one) {
+    const auto [low, high] = std::minmax(one.file.bytes, bytes);
+    return std::tuple(one.kind != kind, one.file.bytes < bytes, high - low);
+  });
+  if (best == files.end() || best->kind != kind || (best->file.bytes == 0 && bytes > 0)) {
+    return std::nullopt;
+  }
+  DisposableFile taken = std::move(*best);
+  files.erase(best);
+  return taken;
 }
 
 std::vector<PathSize> FindLargestPaths(const FileView& volume) {

@@ -26,6 +26,11 @@ std::vector<DisposableFile> FindDisposableFiles(const FileView& volume,
                                                 std::string_view data_directory,
                                                 std::span<const std::string> kept);
 
+// Removes from the list, and returns, the smallest file of this kind that frees `bytes`, or else
+// the largest one. Returns nullopt if none would help.
+std::optional<DisposableFile> TakeBestFit(std::vector<DisposableFile>& files,
+                                          DisposableFile::Kind kind, std::uint64_t bytes);
+
 // Returns the three largest of the files and directories that are up to three levels deep. On a
 // volume with very many files, the sizes are lower bounds.
 std::vector<report::PathSize> FindLargestPaths(const FileView& volume);

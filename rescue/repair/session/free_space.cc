@@ -1,7 +1,9 @@
 #include "rescue/repair/session/free_space.h"
 
-#include <sys/statvfs.h>
+#include <fcntl.h>
+#include <sys/stat.h>
 
+#include "rescue/repair/datadir/etcd_user.h"
 #include "rescue/unlock/disk/mounting.h"
 
 namespace rescue::session {
@@ -11,27 +13,23 @@ using Disposal = DisposableFile::Kind;
 
 // The rescue and etcd create a dozen files, and kubelet some for each static pod.
 constexpr std::uint64_t kNeededInodes = 100;
-// Below this share of free space, kubelet evicts pods. Only old files are deleted to reach it.
+// Below this share of free space, kubelet evicts pods. It counts without root's reserve.
 constexpr std::uint64_t kKubeletPercent = 15;
-// If current logs have to go, the node should not be full again within minutes.
-constexpr std::uint64_t kHeadroom = 16 * kMiB;
+constexpr std::uint32_t kUnprivilegedUid = 65534;
 
-struct VolumeSpace {
-  std::uint64_t free = 0;  // without root's reserve
-  std::uint64_t capacity = 0;
-  std::uint64_t missing_inodes = 0;
-};
+std::uint64_t Shortfall(std::uint64_t needed, std::uint64_t present) {
+  return needed - std::min(needed, present);
+}
 
-Result<VolumeSpace> MeasureVolume(const disk::Volume& volume) {
-  struct statvfs status{};
-  if (::statvfs(volume.mount_point().c_str(), &status) != 0) {
-    return FailErrno("get the free space of", "the volume", errno);
+// XFS frees the blocks of a deleted file in the background, but those of a truncated one at once.
+Status DeleteAndFree(RealFileSystem& files, const std::string& path) {
+  const auto fd = files.OpenDescriptor(path, O_WRONLY | O_NOFOLLOW);
+  RETURN_IF_ERROR(files.Remove(path));
+  struct stat status{};
+  if (fd && ::fstat(fd->get(), &status) == 0 && status.st_nlink == 0) {
+    std::ignore = ::ftruncate(fd->get(), 0);
   }
-  // btrfs has no fixed number of inodes.
-  const std::uint64_t inodes = status.f_files == 0 ? kNeededInodes : status.f_favail;
-  return VolumeSpace{std::uint64_t{status.f_bavail} * status.f_frsize,
-                     std::uint64_t{status.f_blocks} * status.f_frsize,
-                     kNeededInodes - std::min(kNeededInodes, inodes)};
+  return {};
 }
 
 // Returns etcd's spare segment, if it is in the data directory.
@@ -46,12 +44,11 @@ std::optional<report::PathSize> FindSpareSegment(const datadir::Target& target) 
 
 }  // namespace
 
-std::optional<report::FullDisk> FreeSpace::FindShortage(const disk::Volume& volume,
-                                                        const datadir::Target& target) const {
-  const auto space = MeasureVolume(volume);
+std::optional<report::FullDisk> FreeSpace::FindShortage(const datadir::Target& target) const {
+  const auto space = datadir::SpaceForEtcd(target);
   const std::uint64_t needed = wanted_.for_plan + datadir::SpaceToStart(*target.data, wanted_.kept);
-  if (!space || (space->free >= needed && space->missing_inodes == 0)) return std::nullopt;
-  report::FullDisk full{space->free, needed, space->missing_inodes > 0, largest_};
+  if (!space || (space->free >= needed && space->free_inodes >= kNeededInodes)) return std::nullopt;
+  report::FullDisk full{space->free, needed, space->free_inodes < kNeededInodes, largest_};
   full.disposable_files = disposable_.size();
   for (const DisposableFile& one : disposable_) full.disposable_bytes += one.file.bytes;
   return full;
@@ -60,7 +57,7 @@ std::optional<report::FullDisk> FreeSpace::FindShortage(const disk::Volume& volu
 Result<bool> FreeSpace::MakeRoom(disk::Volume& volume, const datadir::Target& target,
                                  const RoomWanted& wanted) {
   wanted_ = wanted;
-  if (!FindShortage(volume, target)) return false;
+  if (!FindShortage(target)) return false;
   const auto spare = FindSpareSegment(target);
   if (!as_found_) {
     largest_ = FindLargestPaths(volume.files());
@@ -72,69 +69,79 @@ Result<bool> FreeSpace::MakeRoom(disk::Volume& volume, const datadir::Target& ta
       const Disposal kind = wanted.kept.spare_segment ? Disposal::kSpareSegment : Disposal::kOld;
       disposable_.insert(disposable_.begin(), {*spare, kind});
     }
-    as_found_ = FindShortage(volume, target);
+    as_found_ = FindShortage(target);
   }
-  const auto shortage = FindShortage(volume, target);
+  const auto shortage = FindShortage(target);
   if (!may_delete_ || disposable_.empty() || !shortage) return false;
 
   const std::size_t before = deleted_.size();
   RETURN_IF_ERROR(volume.AllowScratchWrites());
-  ASSIGN_OR_RETURN(const VolumeSpace space, MeasureVolume(volume));
-  RETURN_IF_ERROR(DeleteUntil(volume, Disposal::kOld,
-                              shortage->needed + space.capacity / 100 * kKubeletPercent));
-  if (FindShortage(volume, target)) {
-    RETURN_IF_ERROR(DeleteUntil(volume, Disposal::kLog, shortage->needed + kHeadroom));
+  ASSIGN_OR_RETURN(const DiskSpace for_root, volume.files().SpaceFor(0));
+  Missing missing{Shortfall(shortage->needed, shortage->free),
+                  Shortfall(kNeededInodes, for_root.free_inodes)};
+  // Another user gets nothing until root's reserve is complete again.
+  if (shortage->free == 0 && datadir::EtcdUidOf(target) != 0) {
+    missing.bytes += Shortfall(volume.ReadRootReserve(), for_root.free);
   }
-  RETURN_IF_ERROR(DeleteUntil(volume, Disposal::kSpareSegment, wanted.for_plan));
-  if (FindShortage(volume, target)) largest_ = FindLargestPaths(volume.files());
+  const std::uint64_t missing_for_plan = Shortfall(wanted.for_plan, for_root.free);
+  // If the operator has to make room for etcd anyway, only the repair is worth a deletion.
+  const bool is_enough = shortage->disposable_bytes >= missing.bytes;
+  if (!is_enough) missing.bytes = missing_for_plan;
+  const std::uint64_t missing_for_start = Shortfall(missing.bytes, missing_for_plan);
+  RETURN_IF_ERROR(DeleteFor(volume, Disposal::kOld, missing));
+  RETURN_IF_ERROR(DeleteFor(volume, Disposal::kLog, missing));
+  missing.bytes = Shortfall(missing.bytes, missing_for_start);
+  RETURN_IF_ERROR(DeleteFor(volume, Disposal::kSpareSegment, missing));
+  // File systems release the blocks when they commit.
+  RETURN_IF_ERROR(disk::Flush(volume.mount_point()));
+  ASSIGN_OR_RETURN(const DiskSpace left, volume.files().SpaceFor(kUnprivilegedUid));
+  is_low_for_kubelet_ =
+      Shortfall(left.free, shortage->needed) < left.capacity / 100 * kKubeletPercent;
+  if (FindShortage(target)) {
+    largest_ = FindLargestPaths(volume.files());
+    disposable_.clear();  // Offering the same option again would not help.
+  }
   return deleted_.size() > before;
 }
 
-Status FreeSpace::DeleteUntil(disk::Volume& volume, Disposal kind, std::uint64_t goal) {
-  while (true) {
-    ASSIGN_OR_RETURN(const VolumeSpace space, MeasureVolume(volume));
-    std::uint64_t bytes = goal - std::min(goal, space.free);
-    std::uint64_t inodes = space.missing_inodes == 0 ? 0 : 10 * kNeededInodes;
-    const std::size_t before = deleted_.size();
-    std::vector<DisposableFile> kept;
-    for (DisposableFile& one : std::exchange(disposable_, {})) {
-      if (one.kind != kind || (bytes == 0 && inodes == 0)) {
-        kept.push_back(std::move(one));
-        continue;
-      }
-      if (one.file.bytes == 0 && inodes == 0) continue;
-      RETURN_IF_ERROR(Delete(volume, one.file));
-      bytes -= std::min(bytes, one.file.bytes);
-      inodes -= std::min<std::uint64_t>(inodes, 1);
-    }
-    disposable_ = std::move(kept);
-    if (deleted_.size() == before) return {};
-    // File systems release the blocks when they commit.
-    RETURN_IF_ERROR(disk::Flush(volume.mount_point()));
+Status FreeSpace::DeleteFor(disk::Volume& volume, Disposal kind, Missing& missing) {
+  while (missing.bytes > 0 || missing.inodes > 0) {
+    const auto chosen = TakeBestFit(disposable_, kind, missing.bytes);
+    if (!chosen) break;
+    const auto& [path, bytes] = chosen->file;
+    const auto status = volume.files().Stat(path);
+    const Status deleted = status ? DeleteAndFree(volume.files(), path) : Fail(status.error());
+    // An immutable file stays, and others are deleted in its place.
+    if (!deleted && deleted.error().code == "permission") continue;
+    RETURN_IF_ERROR(deleted);
+    deleted_.push_back({*chosen, *status});
+    missing = {Shortfall(missing.bytes, bytes), Shortfall(missing.inodes, 1)};
   }
+  return {};
 }
 
-Status FreeSpace::Delete(disk::Volume& volume, const report::PathSize& file) {
-  const auto status = volume.files().Stat(file.path);
-  // An immutable file stays, and others are deleted in its place.
-  const Status deleted = status ? volume.files().Remove(file.path) : Fail(status.error());
-  if (!deleted) return deleted.error().code == "permission" ? Status() : deleted;
-  deleted_.push_back(file);
-  deleted_status_.push_back(*status);
-  return {};
+void FreeSpace::Describe(report::DiskPreparation& preparation) const {
+  preparation.full = as_found_;
+  preparation.is_low_for_kubelet = is_low_for_kubelet_;
+  for (const auto& [chosen, status] : deleted_) {
+    preparation.deleted.push_back(chosen.file);
+    if (chosen.kind == Disposal::kLog) preparation.current_logs.push_back(chosen.file);
+  }
 }
 
 Status FreeSpace::DeleteOnDisk(disk::Volume& volume) {
   // From here on the files themselves show what etcd needs.
   wanted_ = {};
-  for (std::size_t i = 0; i < deleted_.size(); ++i) {
-    if (volume.files().Stat(deleted_[i].path) == deleted_status_[i]) continue;
+  for (const auto& [chosen, status] : deleted_) {
+    if (volume.files().Stat(chosen.file.path) == status) continue;
     return Fail(
         ErrorKind::kRefused, "plan-stale",
-        fmt::format("the plan is out of date: /{} has changed", Printable(deleted_[i].path)),
+        fmt::format("the plan is out of date: /{} has changed", Printable(chosen.file.path)),
         "make sure that no other machine uses the disk, then plan again");
   }
-  for (const report::PathSize& file : deleted_) RETURN_IF_ERROR(volume.files().Remove(file.path));
+  for (const Deleted& one : deleted_) {
+    RETURN_IF_ERROR(DeleteAndFree(volume.files(), one.chosen.file.path));
+  }
   return deleted_.empty() ? Status() : disk::Flush(volume.mount_point());
 }
 

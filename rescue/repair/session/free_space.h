@@ -1,8 +1,7 @@
 // Makes room on a full volume by deleting disposable files.
 //
-// Only the file system knows what a deletion frees: blocks may be shared, or go to root's reserve.
-// So the files are first deleted on the copy-on-write overlay, until the free space is enough. The
-// same files are later deleted on the disk.
+// The files are chosen once, by their sizes, and are first deleted on the copy-on-write overlay,
+// where the rehearsal shows whether that was enough. The same files are later deleted on the disk.
 #pragma once
 
 #include "rescue/repair/datadir/full_disk.h"
@@ -29,15 +28,23 @@ class FreeSpace {
   Status DeleteOnDisk(disk::Volume& volume);
 
   // What is missing now for etcd's start, or on a view for the last plan too; nothing if it fits.
-  std::optional<report::FullDisk> FindShortage(const disk::Volume& volume,
-                                               const datadir::Target& target) const;
+  std::optional<report::FullDisk> FindShortage(const datadir::Target& target) const;
   const std::optional<report::FullDisk>& as_found() const { return as_found_; }
-  const std::vector<report::PathSize>& deleted() const { return deleted_; }
+  // Adds the shortage and the deletions.
+  void Describe(report::DiskPreparation& preparation) const;
 
  private:
-  Status Delete(disk::Volume& volume, const report::PathSize& file);
-  // Deletes files of this kind until `goal` bytes are free, or none is left.
-  Status DeleteUntil(disk::Volume& volume, DisposableFile::Kind kind, std::uint64_t goal);
+  struct Missing {
+    std::uint64_t bytes = 0;
+    std::uint64_t inodes = 0;
+  };
+  struct Deleted {
+    DisposableFile chosen;
+    FileStatus status;
+  };
+
+  // Deletes files of this kind until they make up for what is missing, or none is left.
+  Status DeleteFor(disk::Volume& volume, DisposableFile::Kind kind, Missing& missing);
 
   const bool may_delete_;
   const std::vector<std::string> protected_paths_;
@@ -45,8 +52,8 @@ class FreeSpace {
   std::optional<report::FullDisk> as_found_;
   std::vector<report::PathSize> largest_;   // after the deletions
   std::vector<DisposableFile> disposable_;  // not deleted yet
-  std::vector<report::PathSize> deleted_;
-  std::vector<FileStatus> deleted_status_;  // one for each of them
+  std::vector<Deleted> deleted_;
+  bool is_low_for_kubelet_ = false;
 };
 
 }  // namespace rescue::session

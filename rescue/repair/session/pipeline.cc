@@ -1,7 +1,7 @@
 // find -> unlock -> inspect -> plan -> rehearse -> apply -> verify -> close
 #include "rescue/repair/session/pipeline.h"
 
-#include <sys/random.h>
+#include <random>
 
 #include "rescue/common/base/exception.h"
 #include "rescue/repair/session/diagnose.h"
@@ -64,14 +64,11 @@ Status RunCommand(Session& session) {
 
 // The token is new, so that no former member can know the IDs that are derived from it. It is chosen
 // once for the run, because a plan that is made again must be the same.
-Result<Request> WithClusterToken(Request request) {
+Request WithClusterToken(Request request) {
   etcd::PlanOptions& options = request.change.options;
   if (!options.token.empty() || options.keep_ids) return request;
-  std::array<std::byte, 8> random{};
-  if (::getrandom(random.data(), random.size(), 0) != static_cast<ssize_t>(random.size())) {
-    return FailErrno("read", "random bytes", errno);
-  }
-  options.token = "etcd-rescue-" + ToHex(random);
+  std::random_device random;
+  options.token = fmt::format("etcd-rescue-{:08x}{:08x}", random(), random());
   options.token_is_random = true;
   return request;
 }
@@ -88,8 +85,8 @@ bool IsPlanProven(const Outcome& outcome, const Error& failure) {
 }  // namespace
 
 Status Run(const Request& request, Observer& observer, Outcome& outcome) {
-  ASSIGN_OR_RETURN(const Request complete, WithClusterToken(request));
   try {
+    const Request complete = WithClusterToken(request);
     Session session{Context(complete, observer, outcome)};
     Status done = Close(session, ExplainEnd(session, RunCommand(session)));
     if (!done && !IsPlanProven(outcome, done.error())) outcome.plan.reset();

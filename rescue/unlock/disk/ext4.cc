@@ -12,7 +12,9 @@ namespace {
 
 // Linux, fs/ext4/ext4.h: struct ext4_super_block.
 struct Superblock {
-  std::uint8_t counts[24];
+  std::uint8_t totals[8];
+  ul32 reserved_blocks;
+  std::uint8_t counts[12];
   ul32 block_size;  // 0: 1 KiB, 1: 2 KiB ...
   std::uint8_t times[28];
   ul16 magic;
@@ -59,6 +61,12 @@ bool HasWrongExt4Checksum(int fd) {
 Ext4 LookForExt4(int fd) {
   if (FindSpare(fd)) return Ext4::kHasSpare;
   return ReadAtPlace(fd, kFirst) ? Ext4::kDamaged : Ext4::kNone;
+}
+
+std::uint64_t ReadExt4Reserve(const std::string& device) {
+  const UniqueFd fd(::open(device.c_str(), O_RDONLY | O_CLOEXEC));
+  const auto block = ReadAtPlace(fd.get(), kFirst);
+  return block ? block->reserved_blocks * (kKiB << block->block_size) : 0;
 }
 
 Status MendExt4(const std::string& view) {

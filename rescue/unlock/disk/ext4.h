@@ -16,6 +16,9 @@ Ext4 LookForExt4(int fd);
 // Whether the first superblock has a checksum that does not match it.
 bool HasWrongExt4Checksum(int fd);
 
+// Returns the bytes that only root may use; 0 for any other file system.
+std::uint64_t ReadExt4Reserve(const std::string& device);
+
 // Puts the spare superblock in the place of the first one. For views alone: e2fsck does more.
 Status MendExt4(const std::string& view);
 

@@ -11,6 +11,7 @@
 #include "rescue/common/base/holders.h"
 #include "rescue/common/base/mount.h"
 #include "rescue/common/base/mount_table.h"
+#include "rescue/common/base/real_file_system.h"
 #include "rescue/common/base/unique_fd.h"
 #include "rescue/unlock/disk/ext4.h"
 #include "rescue/unlock/disk/kernel_support.h"
@@ -117,6 +118,11 @@ Error ExplainMountFailure(const std::string& device, const std::string& file_sys
 Result<std::string> Mount(const std::string& device, const std::string& file_system,
                           const std::string& name, bool read_only, std::string_view options) {
   if (kIsOneFile) return NeedsFullProgram("mount a disk");
+  if (!RealFileSystem::ConfinesPaths()) {
+    return Fail(ErrorKind::kVolumeRefused, "kernel-feature-missing",
+                "cannot mount a disk safely without the system call openat2",
+                "use a machine with Linux 5.6 or later");
+  }
   std::string target = fmt::format("{}/{}", kMountPoints, name);
   RETURN_IF_ERROR(MakeFolder(kMountPoints));
   RETURN_IF_ERROR(MakeFolder(target));

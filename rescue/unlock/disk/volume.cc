@@ -186,6 +186,8 @@ std::uint64_t Volume::checked_sector_size() const { return parts_->CheckedSector
 std::uint64_t Volume::initialized_bytes() const { return parts_->initialized_bytes; }
 const std::string& Volume::failed_probe() const { return parts_->failed_probe; }
 
+std::uint64_t Volume::ReadRootReserve() const { return ReadExt4Reserve(parts_->device); }
+
 Status Volume::AllowScratchWrites() {
   if (parts_->access != Access::kView) return {};
   const auto mounted =

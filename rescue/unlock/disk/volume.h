@@ -77,6 +77,8 @@ class Volume {
   // Rooted at the mount point. Must not be used, and no file from it be open, when closing.
   RealFileSystem& files();
   const std::vector<std::string>& notes() const;
+  // The bytes of the file system that only root may use.
+  std::uint64_t ReadRootReserve() const;
   // The size of the sectors that have an integrity check; 0 if they have none.
   std::uint64_t checked_sector_size() const;
   // Opening has initialized so many bytes at the end of a larger copy (boot_probe.h). On a view,

@@ -62,7 +62,7 @@ RESCUE_FIELDS(causes::Data, state, cluster_id, version, oldest_version, size, is
 RESCUE_FIELDS(causes::OtherCopy, data, path, is_other_member, is_from_rejoin, is_partial,
               is_given_up, put_back, is_outside);
 RESCUE_FIELDS(causes::PathProblem, text, cure, is_proven);
-RESCUE_FIELDS(causes::Access, unreadable, needs_root, unusable, etcd_user, closed_parent,
+RESCUE_FIELDS(causes::Access, unreadable, needs_root, as_owner, unusable, etcd_user, closed_parent,
               missing_wal, deleted_files, unfinished_apply, rejoin_markers, has_rejoin_guard,
               remove_guard, refusals, no_volume, unmounted, other_directory, without_etcd, sqlite,
               is_sqlite_recent, lacks_inodes, free_bytes);

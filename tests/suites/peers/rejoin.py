@@ -22,7 +22,7 @@ from etcdlab.waiting import wait_until
 from rejoin_lab import IN_A_POD, PASSWORD, RejoinCluster, corrupt, empty
 
 # The calls that change the data directory, and the one that begins each request to the cluster.
-STEPS = "connect,mkdirat,renameat2,unlinkat,pwrite64,ftruncate,fsync,pidfd_send_signal"
+STEPS = "connect,mkdirat,renameat2,unlinkat,pwrite64,ftruncate,fsync,kill"
 KILL_PARTS = 16
 ROLLBACK_ATTEMPTS = 4
 

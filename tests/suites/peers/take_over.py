@@ -17,7 +17,7 @@ from interrupted import SERVED, served
 ROUNDS = 4
 SECONDS = 90
 BUSY, UNFINISHED = 7, 9
-FAULTS = [(call, fault) for call in ("pidfd_send_signal", "flock", "pwrite64", "fsync", "renameat2", "unlinkat")
+FAULTS = [(call, fault) for call in ("kill", "flock", "pwrite64", "fsync", "renameat2", "unlinkat")
           for fault in ("signal=KILL", "error=EIO")]
 
 
