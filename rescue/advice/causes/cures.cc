@@ -300,6 +300,22 @@ void AddBalance(const Situation& s, const MemberState& other, Cause& cause) {
   if (!text.empty()) cause.details.push_back(std::move(text));
 }
 
+Steps ComparisonSteps(const Members& others, const std::string& name, StepCommand diagnose) {
+  Steps steps;
+  std::vector<std::string> files;
+  for (const raftlog::Member& member : raftlog::SortedByName(others)) {
+    steps.push_back(SaveReportOn(member, files));
+  }
+  steps.push_back({.command = IntoReport(std::move(diagnose), ReportFileOf(name, files)),
+                   .place = StepPlace::Here(),
+                   .action = Action::kLook});
+  steps.push_back({.sentence = "copy the files to this machine, then compare them",
+                   .command = RescueCommand("compare", fmt::format("{}", fmt::join(files, " "))),
+                   .place = StepPlace::Here(),
+                   .action = Action::kCompare});
+  return steps;
+}
+
 Cause WithComparison(const Situation& s, Cause cause) {
   const Members up = OnRunningMachines(s);
   const Members lost = WithDisks(s.unreachable);
@@ -314,21 +330,8 @@ Cause WithComparison(const Situation& s, Cause cause) {
   cause.cure = Cure::kManual;
   cause.note = Say(fmt::format("if {} lost for good, stop etcd on {} and recover the best copy",
                                condition, NamesOf(up)));
-  cause.steps.clear();
-  std::vector<std::string> files;
-  for (const raftlog::Member& member :
-       raftlog::SortedByName(Joined({up, WithDisks(s.not_asked)}))) {
-    cause.steps.push_back(SaveReportOn(member, files));
-  }
-  cause.steps.push_back(
-      {.command = IntoReport(OwnCommand(s, Action::kDiagnose).command, ReportFileOf(s.name, files)),
-       .place = StepPlace::Here(),
-       .action = Action::kLook});
-  cause.steps.push_back(
-      {.sentence = "copy the files to this machine, then compare them",
-       .command = RescueCommand("compare", fmt::format("{}", fmt::join(files, " "))),
-       .place = StepPlace::Here(),
-       .action = Action::kCompare});
+  cause.steps = ComparisonSteps(Joined({up, WithDisks(s.not_asked)}), s.name,
+                                OwnCommand(s, Action::kDiagnose).command);
   return cause;
 }
 
@@ -352,6 +355,13 @@ Cause WithRejoin(const Situation& s, Cause cause) {
   if (has_more || (own.keys && !own.none()) || is_foreign ||
       compat::Contains(s.split, s.home->member)) {
     AddBalance(s, *s.home, cause);
+  }
+  if (s.has_data() && !s.is_empty() && !s.data.corruption.any() && !own.keys &&
+      !s.WeighAgainst(*s.home).parting.is_one_history() &&
+      std::ranges::any_of(s.others, &MemberState::are_keys_hidden)) {
+    cause.details.emplace_back(
+        "its keys were not compared with the cluster's, which takes a login or a client "
+        "certificate; rejoin compares them first, and `compare` needs neither");
   }
   // Data that cannot be repaired is no alternative to a cluster that was restored from a backup.
   if (has_more && !(is_foreign && s.data.repair.is_possible.is_no())) {

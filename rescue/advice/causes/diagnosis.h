@@ -60,4 +60,9 @@ Diagnosis Diagnose(const Observations& observations);
 
 nlohmann::json ToJson(const Diagnosis& diagnosis);
 
+// Returns the steps that lead to `compare`. They need no login, because each node reads its own
+// files. `name` and `diagnose` are those of this machine's member.
+Steps ComparisonSteps(const std::vector<raftlog::Member>& others, const std::string& name,
+                      StepCommand diagnose);
+
 }  // namespace rescue::causes

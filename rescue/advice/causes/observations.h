@@ -48,6 +48,7 @@ struct MemberState {
   // It runs on another machine, but its member list has it only at a loopback URL. `member` and
   // `members` have the URL at which it was reached instead.
   bool is_listed_at_loopback = false;
+  bool are_keys_hidden = false;  // it did not show them, for lack of a login or a certificate
 };
 
 // Whether two members have the same keys. Unknown unless their hashes can be compared.

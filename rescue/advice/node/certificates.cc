@@ -1,5 +1,6 @@
 #include "rescue/advice/node/certificates.h"
 
+#include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/x509.h>
 #include <openssl/x509v3.h>
@@ -9,6 +10,7 @@
 
 #include "rescue/advice/node/node_commands.h"
 #include "rescue/common/base/step_list.h"
+#include "rescue/common/base/trusted_cas.h"
 
 namespace rescue::node {
 namespace {
@@ -70,7 +72,57 @@ bool IsValidFor(X509* certificate, const std::string& host) {
                            X509_CHECK_FLAG_NEVER_CHECK_SUBJECT, nullptr) == 1;
 }
 
+// Expiry is a fault of its own, and no reason to choose another file.
+bool IsIssuedFor(int purpose, ByteView pem, const std::set<std::string>& cas) {
+  const std::vector<Certificate> chain = ParseCertificates(pem);
+  const auto store = MakeCertificateStore(cas);
+  const std::unique_ptr<X509_STORE_CTX, decltype(&::X509_STORE_CTX_free)> check(
+      ::X509_STORE_CTX_new(), &::X509_STORE_CTX_free);
+  if (chain.empty() || !store || !check) return false;
+  VerifyLikeEtcd(store.get());
+  (void)::X509_STORE_set_flags(store.get(), X509_V_FLAG_NO_CHECK_TIME);
+  STACK_OF(X509)* const intermediates = sk_X509_new_null();
+  for (const Certificate& one : chain) (void)sk_X509_push(intermediates, one.get());
+  const bool is_valid =
+      ::X509_STORE_CTX_init(check.get(), store.get(), chain.front().get(), intermediates) == 1 &&
+      ::X509_STORE_CTX_set_purpose(check.get(), purpose) == 1 &&
+      ::X509_verify_cert(check.get()) == 1;
+  sk_X509_free(intermediates);
+  ::ERR_clear_error();
+  return is_valid;
+}
+
 }  // namespace
+
+ClientFiles ChooseClientFiles(const FileView& view, const Layout& layout, bool is_this_machine) {
+  const auto read = [&](const std::string& flag) {
+    if (!layout.tls.contains(flag)) return Bytes();
+    return ReadWhole(view, layout.tls.at(flag), kMaxPemSize).value_or(Bytes());
+  };
+  const auto cas_in = [&](const char* flag) { return SplitCertificates(AsText(read(flag))); };
+  ClientFiles files;
+  const Bytes server = read("cert-file");
+  const std::set<std::string> client_cas = cas_in("trusted-ca-file");
+  if (server.empty() || (client_cas.empty() && layout.tls.contains(files.ca))) return files;
+
+  if (!IsIssuedFor(X509_PURPOSE_ANY, server, client_cas)) {
+    const bool has_peer_ca = IsIssuedFor(X509_PURPOSE_ANY, server, cas_in("peer-trusted-ca-file"));
+    files.ca = has_peer_ca ? "peer-trusted-ca-file" : "";
+    files.has_system_ca = !has_peer_ca && is_this_machine &&
+                          IsIssuedFor(X509_PURPOSE_ANY, server,
+                                      ReadSystemCas(CaLocations::FromEnvironment()).certificates);
+  }
+  if (client_cas.empty()) return files;
+  // A server certificate may be restricted to server authentication. The peer certificate never
+  // is, and often has the same CA.
+  for (const std::string prefix : {"client-", "", "peer-client-", "peer-"}) {
+    files.cert = prefix + "cert-file";
+    files.key = prefix + "key-file";
+    if (IsIssuedFor(X509_PURPOSE_SSL_CLIENT, read(files.cert), client_cas)) return files;
+  }
+  files.cert = files.key = "";
+  return files;
+}
 
 CertificateFaults CheckCertificates(const FileView& view, const Layout& layout, std::int64_t now) {
   CertificateFaults faults;

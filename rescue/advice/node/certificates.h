@@ -40,6 +40,9 @@ std::vector<AddressFault> CheckCertificateAddresses(const FileView& view, const 
 // Returns the problem, its consequence and its cure as one warning.
 std::string Describe(const AddressFault& fault);
 
+// Chooses the files for this program's requests, and for the etcdctl commands that it prints.
+ClientFiles ChooseClientFiles(const FileView& view, const Layout& layout, bool is_this_machine);
+
 // Returns the steps that remove these faults on this node.
 Steps RenewStep(const Node& host, const CertificateFaults& faults);
 

@@ -2,6 +2,7 @@
 
 #include "rescue/advice/node/address.h"
 #include "rescue/advice/node/node_commands.h"
+#include "rescue/common/base/text_encoding.h"
 
 namespace rescue::node {
 namespace {
@@ -38,7 +39,7 @@ void FollowClientSettings(const Node& node, Told told, Etcdctl& etcdctl) {
   const Variables& files =
       told == Told::kOnHost ? node.clients->files_on_host : node.clients->files_in_container;
   if (urls.empty() && !files.contains("cert-file")) return;
-  const auto option = [&](std::string_view name, const char* flag) -> std::string {
+  const auto option = [&](std::string_view name, const std::string& flag) -> std::string {
     const auto file = files.find(flag);
     return file == files.end() ? "" : fmt::format(" --{}={}", name, ShellWord(file->second));
   };
@@ -49,11 +50,15 @@ void FollowClientSettings(const Node& node, Told told, Etcdctl& etcdctl) {
   etcdctl.tls.clear();
   const auto is_secure = [](const std::string& url) { return url.starts_with("https"); };
   if (urls.empty() || std::ranges::any_of(urls, is_secure)) {
-    const std::string ca = option("cacert", "trusted-ca-file");
-    // Without this flag, the CA of etcd's certificate is unknown.
-    const std::string options = (ca.empty() ? " --insecure-skip-tls-verify" : ca) +
-                                option("cert", "cert-file") + option("key", "key-file");
-    etcdctl.tls = options.substr(1);
+    const ClientFiles& chosen = node.clients->chosen;
+    std::string options = option("cacert", chosen.ca);
+    // The CA of etcd's certificate is unknown. A container does not have the machine's CAs.
+    if (options.empty() && !(chosen.has_system_ca && told == Told::kOnHost)) {
+      options = " --insecure-skip-tls-verify";
+    }
+    options += chosen.cert.empty() ? " --cert=CERT_FILE --key=KEY_FILE"
+                                   : option("cert", chosen.cert) + option("key", chosen.key);
+    etcdctl.tls = Trimmed(options);
   }
 }
 

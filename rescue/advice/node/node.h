@@ -19,11 +19,22 @@ struct NodeField {
   bool operator==(const NodeField&) const = default;
 };
 
+// Which of etcd's own files a client uses, each named by etcd's flag for it.
+struct ClientFiles {
+  std::string ca = "trusted-ca-file";  // empty if none of them has signed the server's certificate
+  bool has_system_ca = false;          // but one of this machine's CAs has
+  std::string cert = "cert-file";      // empty if etcd would accept none of them
+  std::string key = "key-file";
+
+  bool operator==(const ClientFiles&) const = default;
+};
+
 // How clients reach etcd, by its own arguments. The files are listed by etcd's flags.
 struct ClientSettings {
   std::vector<std::string> listen_urls;
   Variables files_in_container;
   Variables files_on_host;
+  ClientFiles chosen = {};
 
   bool operator==(const ClientSettings&) const = default;
 };

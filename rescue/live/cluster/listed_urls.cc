@@ -5,8 +5,7 @@
 namespace rescue::live {
 
 node::Resolver MakeResolver() {
-  constexpr std::chrono::milliseconds kToResolve{1000};
-  constexpr std::chrono::seconds kForAllLookups{2};
+  constexpr std::chrono::seconds kForAllLookups{5};
   struct Lookups {
     std::map<std::string, std::vector<std::string>> answers;
     std::chrono::steady_clock::duration spent{};
@@ -15,8 +14,7 @@ node::Resolver MakeResolver() {
     const auto [answer, is_new] = lookups->answers.try_emplace(name);
     if (!is_new || lookups->spent >= kForAllLookups) return answer->second;
     const auto start = std::chrono::steady_clock::now();
-    const auto addresses = http::Resolve(http::Server::Of(fmt::format("http://{}:2380", name)),
-                                         http::Timer({.total = kToResolve}));
+    const auto addresses = http::Resolve(http::Server::Of(fmt::format("http://{}:2380", name)));
     lookups->spent += std::chrono::steady_clock::now() - start;
     for (const http::Address& address : addresses.value_or(std::vector<http::Address>())) {
       answer->second.push_back(address.text);

@@ -4,7 +4,10 @@
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
+#include "rescue/advice/node/certificates.h"
 #include "rescue/common/base/command.h"
+#include "rescue/common/base/linked_files.h"
+#include "rescue/common/base/trusted_cas.h"
 
 namespace rescue::live {
 namespace {
@@ -13,13 +16,6 @@ namespace {
 std::string FileOf(const node::Layout& layout, const std::string& flag) {
   const auto found = layout.tls.find(flag);
   return found == layout.tls.end() || found->second.empty() ? "" : "/" + found->second;
-}
-
-// `prefix` is the part of etcd's flags before "cert-file" and "key-file".
-TlsFiles FilesWithPrefix(const node::Layout& layout, const std::string& prefix, std::string ca) {
-  return {.cacert = std::move(ca),
-          .cert = FileOf(layout, prefix + "cert-file"),
-          .key = FileOf(layout, prefix + "key-file")};
 }
 
 // Loads as many of the files as possible, and returns the first problem.
@@ -39,6 +35,7 @@ Status LoadFiles(SSL_CTX* context, const TlsFiles& files) {
                   "specify PEM files that etcdctl accepts for --cacert, --cert and --key");
   };
   ::ERR_clear_error();
+  VerifyLikeEtcd(::SSL_CTX_get_cert_store(context));
   if (!files.cacert.empty()) {
     check(::SSL_CTX_load_verify_file(context, files.cacert.c_str()), "CA", files.cacert);
   }
@@ -51,46 +48,22 @@ Status LoadFiles(SSL_CTX* context, const TlsFiles& files) {
   return status;
 }
 
-// Returns whether a server that trusts `files.cacert` accepts the certificate from a client.
-bool IsValidClientCertificate(const TlsFiles& files) {
-  const http::TlsContext context = http::NewTlsContext();
-  if (files.cert.empty() || !LoadFiles(context.get(), files)) return false;
-  STACK_OF(X509)* chain = nullptr;
-  (void)::SSL_CTX_get0_chain_certs(context.get(), static_cast<void*>(&chain));
-  const std::unique_ptr<X509_STORE_CTX, decltype(&::X509_STORE_CTX_free)> check(
-      ::X509_STORE_CTX_new(), &::X509_STORE_CTX_free);
-  if (!check || ::X509_STORE_CTX_init(check.get(), ::SSL_CTX_get_cert_store(context.get()),
-                                      ::SSL_CTX_get0_certificate(context.get()), chain) != 1) {
-    return false;
-  }
-  ::X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_PARTIAL_CHAIN);
-  return ::X509_STORE_CTX_set_purpose(check.get(), X509_PURPOSE_SSL_CLIENT) == 1 &&
-         ::X509_verify_cert(check.get()) == 1;
-}
-
-http::TlsContext NewMemberContext() {
-  http::TlsContext context = http::NewTlsContext();
-  // Like Go, trust every certificate in the CA file, also an intermediate one.
-  (void)::X509_VERIFY_PARAM_set_flags(::SSL_CTX_get0_param(context.get()),
-                                      X509_V_FLAG_PARTIAL_CHAIN);
-  return context;
-}
-
 TlsFiles PeerFilesOf(const node::Layout& layout) {
   const bool has_client_certificate = !FileOf(layout, "peer-client-cert-file").empty();
-  return FilesWithPrefix(layout, has_client_certificate ? "peer-client-" : "peer-",
-                         FileOf(layout, "peer-trusted-ca-file"));
+  const std::string prefix = has_client_certificate ? "peer-client-" : "peer-";
+  return {.cacert = FileOf(layout, "peer-trusted-ca-file"),
+          .cert = FileOf(layout, prefix + "cert-file"),
+          .key = FileOf(layout, prefix + "key-file")};
 }
 
 TlsFiles ClientFilesOf(const node::Layout& layout) {
-  const std::string ca = FileOf(layout, "trusted-ca-file");
-  // A server certificate may be restricted to server authentication. The peer certificate never
-  // is, and often has the same CA.
-  for (const char* const prefix : {"client-", "", "peer-client-", "peer-"}) {
-    TlsFiles files = FilesWithPrefix(layout, prefix, ca);
-    if (IsValidClientCertificate(files)) return files;
-  }
-  return FilesWithPrefix(layout, "", ca);
+  node::ClientFiles files =
+      node::ChooseClientFiles(*MachineFiles(), layout, /*is_this_machine=*/true);
+  // The certificates of the other members may be right although this one's is not.
+  if (files.ca.empty() && !files.has_system_ca) files.ca = node::ClientFiles().ca;
+  return {.cacert = FileOf(layout, files.ca),
+          .cert = FileOf(layout, files.cert),
+          .key = FileOf(layout, files.key)};
 }
 
 TlsFiles Completed(TlsFiles files, const TlsFiles& fallback) {
@@ -114,16 +87,20 @@ TlsFiles ClientTlsFiles(const datadir::Target& target) {
 }
 
 Result<http::TlsContext> LoadTls(const TlsFiles& files) {
-  http::TlsContext context = NewMemberContext();
+  http::TlsContext context = http::NewTlsContext();
+  if (files.cacert.empty() && !files.insecure_skip_tls_verify) {
+    const auto store =
+        MakeCertificateStore(ReadSystemCas(CaLocations::FromEnvironment()).certificates);
+    if (store) ::SSL_CTX_set1_cert_store(context.get(), store.get());
+  }
   RETURN_IF_ERROR(LoadFiles(context.get(), files));
   if (files.insecure_skip_tls_verify) return context;
   ::SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
-  if (files.cacert.empty()) (void)::SSL_CTX_set_default_verify_paths(context.get());
   return context;
 }
 
 http::TlsContext LoadTlsForProbe(const TlsFiles& files) {
-  http::TlsContext context = NewMemberContext();
+  http::TlsContext context = http::NewTlsContext();
   (void)LoadFiles(context.get(), files);
   return context;
 }

@@ -23,8 +23,8 @@ bool PauseBeforeNextQuery(const std::stop_token& stop) {
 }
 
 // For a local address, the kernel's socket table has the answer without a connection.
-bool IsClosedLocalPort(const std::string& url, const http::Limits& limits) {
-  const LocalAddresses addresses = FindLocalAddresses(url, limits);
+bool IsClosedLocalPort(const std::string& url) {
+  const LocalAddresses addresses = FindLocalAddresses(url);
   const auto port = static_cast<unsigned>(http::NumberIn(http::Server::Of(url).port));
   return !addresses.local.empty() && !addresses.has_others && !host::IsListenedTo(port);
 }
@@ -111,9 +111,9 @@ bool IsHttpUrl(std::string_view url) {
   return url.starts_with("http://") || url.starts_with("https://");
 }
 
-LocalAddresses FindLocalAddresses(const std::string& url, const http::Limits& limits) {
+LocalAddresses FindLocalAddresses(const std::string& url) {
   LocalAddresses found;
-  const auto addresses = http::Resolve(http::Server::Of(url), http::Timer(limits));
+  const auto addresses = http::Resolve(http::Server::Of(url));
   if (!addresses) return found;
   for (const http::Address& address : *addresses) {
     const auto parsed = host::ParseIpAddress(address.text);
@@ -135,7 +135,7 @@ void QueryPeerPort(const std::string& url, const http::Options& options,
     return publish(answers);
   }
   http::Client client(options);
-  const bool is_closed_here = IsClosedLocalPort(url, options.limits);
+  const bool is_closed_here = IsClosedLocalPort(url);
   const auto members = is_closed_here ? Fail(ErrorKind::kOther, http::failure::kRefused, "")
                                       : client.Send({.origin = url, .path = "/members"});
   if (!members) {
@@ -143,8 +143,7 @@ void QueryPeerPort(const std::string& url, const http::Options& options,
   }
   answers.url = url;
   if (answers.contact == Contact::kRefused) {
-    answers.is_on_this_machine =
-        is_closed_here || !FindLocalAddresses(url, options.limits).local.empty();
+    answers.is_on_this_machine = is_closed_here || !FindLocalAddresses(url).local.empty();
   }
   answers.certificate_problem = client.certificate_problem().value_or("");
   if (!members) return publish(answers);
@@ -180,7 +179,7 @@ void QueryClientPort(const std::vector<std::string>& urls, std::uint64_t id,
   http::Client client(options);
   std::optional<bool> has_leader;
   const auto url = std::ranges::find_if(urls, [&](const std::string& candidate) {
-    if (!IsHttpUrl(candidate) || IsClosedLocalPort(candidate, options.limits)) return false;
+    if (!IsHttpUrl(candidate) || IsClosedLocalPort(candidate)) return false;
     has_leader = AskWhetherHasLeader(client, tls, candidate, id);
     return has_leader.has_value();
   });

@@ -40,6 +40,6 @@ struct LocalAddresses {
   std::vector<std::string> local;
   bool has_others = false;
 };
-LocalAddresses FindLocalAddresses(const std::string& url, const http::Limits& limits);
+LocalAddresses FindLocalAddresses(const std::string& url);
 
 }  // namespace rescue::live

@@ -21,7 +21,6 @@ using std::chrono::milliseconds;
 
 constexpr milliseconds kToConnectToPeer{1000};
 constexpr milliseconds kBeforeRetry{1000};
-constexpr milliseconds kToResolveOwnName{1000};
 // The peer port of a healthy member has proven its leader by then.
 constexpr milliseconds kBeforeClientPort{600};
 constexpr milliseconds kBetweenConclusions{50};
@@ -59,9 +58,7 @@ bool IsPodInThisCluster(const std::string& url) {
   // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing changes the environment
   const bool is_in_pod = std::getenv("KUBERNETES_SERVICE_HOST") != nullptr;
   if (!set || (set->name_space.empty() && !is_in_pod)) return false;
-  const auto resolves = [&] {
-    return http::Resolve(server, http::Timer({.total = kToResolveOwnName})).has_value();
-  };
+  const auto resolves = [&] { return http::Resolve(server).has_value(); };
   if (resolves()) return true;
   server.host.erase(0, server.host.find('.') + 1);
   return resolves();
@@ -78,7 +75,7 @@ std::vector<std::string> LocalUrls(const std::vector<std::string>& listen,
     if (!IsHttpUrl(url) || (server.host != "0.0.0.0" && server.host != "::")) continue;
     server.host = "127.0.0.1";
     for (const std::string& own : advertised) {
-      const LocalAddresses addresses = FindLocalAddresses(own, {.total = kToResolveOwnName});
+      const LocalAddresses addresses = FindLocalAddresses(own);
       if (addresses.local.empty()) continue;
       server.host = addresses.has_others ? addresses.local.front() : http::Server::Of(own).host;
       break;
@@ -86,6 +83,20 @@ std::vector<std::string> LocalUrls(const std::vector<std::string>& listen,
     url = fmt::format("{}://{}", server.tls ? "https" : "http", server.Authority());
   }
   return urls;
+}
+
+// The name service remembers slow lookups, so they take none of the probe's time afterwards.
+void ResolveNames(const std::vector<Member>& members) {
+  std::map<std::string, std::jthread> lookups;
+  for (const Member& member : members | std::views::take(kMaxProbedMembers)) {
+    for (const auto* const urls : {&member.peer_urls, &member.client_urls}) {
+      for (const std::string& url : *urls | std::views::take(kMaxProbedUrls)) {
+        const http::Server server = http::Server::Of(url);
+        if (!IsHttpUrl(url) || host::ParseIpAddress(server.host)) continue;
+        lookups.try_emplace(server.host, [server] { (void)http::Resolve(server); });
+      }
+    }
+  }
 }
 
 // Runs the queries of all members, each on a thread of its own, until the result is certain or the
@@ -279,7 +290,7 @@ class Probe {
 }  // namespace
 
 bool IsLocalUrl(const std::string& url) {
-  return IsHttpUrl(url) && !FindLocalAddresses(url, {.total = kToResolveOwnName}).local.empty();
+  return IsHttpUrl(url) && !FindLocalAddresses(url).local.empty();
 }
 
 Member AtLocalUrls(const datadir::Target& target, Member self) {
@@ -305,6 +316,7 @@ std::string WhyNotProbed(const datadir::Target& target, const std::vector<std::s
 
 std::vector<Peer> ProbePeers(const datadir::Target& target, const Member& self,
                              const std::vector<Member>& members, Detail detail) {
+  ResolveNames(members);
   return Probe(target, {.self_id = self.id}, members, detail).Run();
 }
 

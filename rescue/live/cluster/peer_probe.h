@@ -9,8 +9,8 @@
 
 namespace rescue::live {
 
-// The limit for a whole probe. A request without an answer after one second is sent again on a
-// second connection, and the first answer counts.
+// The limit for a whole probe, after the host names have been resolved. A request without an answer
+// after one second is sent again on a second connection, and the first answer counts.
 inline constexpr std::chrono::milliseconds kProbeTime{2400};
 
 // With kFull, a member whose peer port does not show whether it has a leader is asked on its client

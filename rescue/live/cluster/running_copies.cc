@@ -62,6 +62,7 @@ void CompareWithMember(const Peer& peer, causes::MemberState& other,
     AskPosition(quick, candidate, copy);
     return copy.last_index != 0;
   });
+  other.are_keys_hidden = url == peer.client_urls.end() || quick.lacks_login();
   if (url == peer.client_urls.end() || copy.revision == 0) return;
   other.revision = copy.revision;
   other.data = copy;
@@ -70,6 +71,7 @@ void CompareWithMember(const Peer& peer, causes::MemberState& other,
   // Without the keys, the relation stays unknown.
   EtcdClient patient({LoadTlsForProbe(files), {}, {}});
   if (local != nullptr && AskKeys(patient, *url, *local, copy)) other.data = std::move(copy);
+  other.are_keys_hidden = other.are_keys_hidden || patient.lacks_login();
 }
 
 }  // namespace

@@ -3,11 +3,6 @@
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <nss.h>
-
-#include <future>
-#include <mutex>
-#include <thread>
 
 #include "rescue/live/network/network.h"
 
@@ -16,7 +11,6 @@ namespace {
 
 // How long an address is tried alone before the next one is tried too (RFC 8305).
 constexpr std::chrono::milliseconds kHeadStart{250};
-constexpr std::chrono::milliseconds kBetweenTimerChecks{20};
 constexpr std::size_t kMaxProxyResponse = 16 * kKiB;
 
 std::unexpected<Error> NotReached(const Server& server, std::string_view code,
@@ -24,38 +18,19 @@ std::unexpected<Error> NotReached(const Server& server, std::string_view code,
   return Fail(ErrorKind::kOther, code, fmt::format("connect to {}: {}", server.Authority(), why));
 }
 
-Result<std::vector<Address>> LookUp(const Server& server, int flags) {
+std::optional<Address> ParseAddress(const std::string& host, const std::string& port) {
   addrinfo wanted{};
   wanted.ai_socktype = SOCK_STREAM;
-  wanted.ai_flags = flags | AI_NUMERICSERV;
+  wanted.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV;
   addrinfo* found = nullptr;
-  const int error = ::getaddrinfo(server.host.c_str(), server.port.c_str(), &wanted, &found);
-  if (error != 0) return NotReached(server, failure::kUnresolved, ::gai_strerror(error));
+  if (::getaddrinfo(host.c_str(), port.c_str(), &wanted, &found) != 0) return std::nullopt;
   const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> list(found, &::freeaddrinfo);
-  std::vector<Address> addresses;
-  for (const addrinfo* one = found; one != nullptr; one = one->ai_next) {
-    Address& address = addresses.emplace_back();
-    address.size = one->ai_addrlen;
-    std::memcpy(&address.socket, one->ai_addr, one->ai_addrlen);
-    std::array<char, NI_MAXHOST> text{};
-    (void)::getnameinfo(one->ai_addr, one->ai_addrlen, text.data(), text.size(), nullptr, 0,
-                        NI_NUMERICHOST);
-    address.text = text.data();
-  }
-  return addresses;
-}
-
-// In the network of a container, names mean what they mean there.
-Result<std::vector<Address>> LookUpName(const Server& server, const host::NameService* names) {
-  if (names == nullptr) return LookUp(server, 0);
-  std::vector<Address> addresses;
-  for (std::string& text : names->Resolve(server.host)) {
-    Server numeric = server;
-    numeric.host = std::move(text);
-    if (const auto found = LookUp(numeric, AI_NUMERICHOST)) addresses.push_back(found->front());
-  }
-  if (addresses.empty()) return NotReached(server, failure::kUnresolved, "the name is unknown");
-  return addresses;
+  std::array<char, NI_MAXHOST> text{};
+  (void)::getnameinfo(found->ai_addr, found->ai_addrlen, text.data(), text.size(), nullptr, 0,
+                      NI_NUMERICHOST);
+  Address address{.size = found->ai_addrlen, .text = text.data()};
+  std::memcpy(&address.socket, found->ai_addr, found->ai_addrlen);
+  return address;
 }
 
 // Returns a socket whose connection is in progress, or the errno.
@@ -75,7 +50,13 @@ std::expected<UniqueFd, int> BeginConnecting(const Address& address) {
 // A name may have addresses that are unreachable from here, so the attempts overlap. The result is
 // "refused" only if every address refused: callers take that as proof that no server is there.
 Result<UniqueFd> ConnectSocket(const Server& server, const Timer& timer) {
-  ASSIGN_OR_RETURN(const std::vector<Address> addresses, Resolve(server, timer));
+  const auto start = Timer::Clock::now();
+  const bool had_time = !timer.HasExpired();
+  ASSIGN_OR_RETURN(const std::vector<Address> addresses, Resolve(server));
+  timer.Extend(Timer::Clock::now() - start);
+  if (had_time && timer.HasExpired() && addresses.front().text != server.host) {
+    return NotReached(server, failure::kUnresolved, "the DNS lookup took too long");
+  }
   const auto end = Timer::Clock::now() + timer.limits().connect;
   auto next = addresses.begin();
   std::vector<UniqueFd> sockets;
@@ -152,25 +133,16 @@ Status OpenTunnel(Stream& stream, const Server& server, const Proxy& proxy, cons
 
 }  // namespace
 
-Result<std::vector<Address>> Resolve(const Server& server, const Timer& timer) {
-  if (auto numeric = LookUp(server, AI_NUMERICHOST)) return numeric;
-  if (kIsOneFile) {
-    // The static binary must not load the NSS modules of another C library.
-    static std::once_flag configured;
-    std::call_once(configured, [] { (void)::__nss_configure_lookup("hosts", "files dns"); });
+Result<std::vector<Address>> Resolve(const Server& server) {
+  if (const auto numeric = ParseAddress(server.host, server.port)) return std::vector{*numeric};
+  const auto answer = host::CurrentNameService()->Resolve(server.host);
+  if (!answer) return NotReached(server, failure::kUnresolved, "no DNS server answers");
+  std::vector<Address> addresses;
+  for (const std::string& text : *answer) {
+    if (const auto address = ParseAddress(text, server.port)) addresses.push_back(*address);
   }
-  const auto names = host::EnteredNameService();
-  if (!timer.limits().total) return LookUpName(server, names.get());
-  // getaddrinfo cannot be cancelled, and a name server that is down must not delay a rescue.
-  std::packaged_task task([server, names] { return LookUpName(server, names.get()); });
-  auto result = task.get_future();
-  std::thread(std::move(task)).detach();
-  while (result.wait_for(kBetweenTimerChecks) != std::future_status::ready) {
-    if (timer.HasExpired()) {
-      return NotReached(server, failure::kUnresolved, "the DNS lookup timed out");
-    }
-  }
-  return result.get();
+  if (addresses.empty()) return NotReached(server, failure::kUnresolved, "the name is unknown");
+  return addresses;
 }
 
 Result<Stream> Connect(const Server& server, const std::optional<Proxy>& proxy,

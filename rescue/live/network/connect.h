@@ -15,8 +15,8 @@ struct Address {
   std::string text;  // "10.0.0.1", "fd00::1"
 };
 
-// Error: failure::kUnresolved, also if the timer's total limit is over first.
-Result<std::vector<Address>> Resolve(const Server& server, const Timer& timer);
+// Error: failure::kUnresolved.
+Result<std::vector<Address>> Resolve(const Server& server);
 
 // The error codes are listed in failure.h.
 Result<Stream> Connect(const Server& server, const std::optional<Proxy>& proxy,

@@ -7,18 +7,25 @@
 #include <resolv.h>
 #include <sys/socket.h>
 
+#include <condition_variable>
 #include <ranges>
+#include <thread>
 
 #include "rescue/common/base/text_encoding.h"
 #include "rescue/common/base/unique_fd.h"
 #include "rescue/live/network/sockets.h"
+#include "rescue/live/network/stream.h"
 
 namespace rescue::host {
 namespace {
 
 constexpr std::size_t kMaxNameServers = 3;  // as in glibc
 constexpr std::size_t kMaxSearchDomains = 32;
-constexpr int kDnsTimeoutMs = 1000;
+// Together 5 seconds, which is the default of resolv.conf(5).
+constexpr int kDnsAttempts = 5;
+constexpr std::chrono::milliseconds kToAnswerQuery{1000};
+constexpr std::chrono::milliseconds kBeforeNextServer{500};
+constexpr std::chrono::milliseconds kSlowLookup{200};
 
 // Returns the words of each line, without comments.
 std::vector<std::vector<std::string>> ConfigurationLines(std::string_view text) {
@@ -43,16 +50,18 @@ UniqueFd ConnectToNameServer(const std::string& server) {
   return socket;
 }
 
-// Returns nullopt if the server does not respond, or fails.
-std::optional<std::vector<std::string>> AskNameServer(const UniqueFd& server,
-                                                      const std::string& name, int type) {
+NameService::Answer SendQuery(const std::string& address, const std::string& name, int type,
+                              int attempts, const http::Timer& timer) {
   std::array<unsigned char, NS_PACKETSZ> query{};
   const int size = ::res_mkquery(ns_o_query, name.c_str(), ns_c_in, type, nullptr, 0, nullptr,
                                  query.data(), static_cast<int>(query.size()));
   if (size < 0) return std::vector<std::string>();
-  if (::send(server.get(), query.data(), static_cast<std::size_t>(size), 0) < 0) return {};
+  const UniqueFd server = ConnectToNameServer(address);
   pollfd entry{server.get(), POLLIN, 0};
-  if (::poll(&entry, 1, kDnsTimeoutMs) != 1) return {};
+  do {
+    if (attempts-- == 0 || timer.HasExpired()) return {};
+    if (::send(server.get(), query.data(), static_cast<std::size_t>(size), 0) < 0) return {};
+  } while (!timer.Wait({&entry, 1}, kToAnswerQuery));
   std::array<std::byte, 4096> response{};
   const ssize_t received = ::recv(server.get(), response.data(), response.size(), MSG_DONTWAIT);
   // The first two bytes are the ID of the query.
@@ -60,7 +69,29 @@ std::optional<std::vector<std::string>> AskNameServer(const UniqueFd& server,
   // As in Go and glibc, only an answer and "no such name" are final.
   const int code = std::to_integer<int>(response[3]) & 0x0f;
   if (code != ns_r_noerror && code != ns_r_nxdomain) return {};
-  return AddressesInDnsResponse(ByteView(response).first(static_cast<std::size_t>(received)));
+  auto addresses =
+      AddressesInDnsResponse(ByteView(response).first(static_cast<std::size_t>(received)));
+  const bool is_truncated = (std::to_integer<int>(response[2]) & 0x02) != 0;
+  if (addresses.empty() && is_truncated) return {};
+  return addresses;
+}
+
+NameService::Answer AskNameServer(const std::string& server,
+                                  const std::vector<std::string>& candidates,
+                                  const std::stop_token& stop) {
+  // A failure in one search domain does not end the search, but two timeouts do.
+  const http::Timer timer({.total = 2 * kDnsAttempts * kToAnswerQuery, .stop = stop});
+  NameService::Answer without_address = std::vector<std::string>();
+  for (const std::string& name : candidates) {
+    auto addresses = SendQuery(server, name, ns_t_a, kDnsAttempts, timer);
+    // Some servers ignore queries for IPv6 addresses.
+    const int attempts = !addresses ? 0 : addresses->empty() ? kDnsAttempts : 1;
+    const auto ipv6 = SendQuery(server, name, ns_t_aaaa, attempts, timer);
+    if (addresses && ipv6) std::ranges::copy(*ipv6, std::back_inserter(*addresses));
+    if (addresses && !addresses->empty()) return addresses;
+    if (!ipv6) without_address.reset();
+  }
+  return without_address;
 }
 
 }  // namespace
@@ -117,6 +148,7 @@ NameService::NameService(std::string_view hosts, std::string_view resolver) {
       }
     }
   }
+  if (servers_.empty()) servers_.emplace_back("127.0.0.1");
 }
 
 std::vector<std::string> NameService::Candidates(const std::string& name) const {
@@ -129,23 +161,50 @@ std::vector<std::string> NameService::Candidates(const std::string& name) const 
   return names;
 }
 
-std::vector<std::string> NameService::Resolve(const std::string& name) const {
+// Each server has a head start over the next one. The first addresses count at once, but "no such
+// name" only after the earlier servers have failed, because a later one may lack internal names.
+NameService::Answer NameService::AskNameServers(const std::string& name) const {
+  std::mutex mutex;
+  std::condition_variable changed;
+  std::map<std::size_t, Answer> answers;  // by the number of the server
+  const auto conclude = [&]() -> Answer {
+    for (const auto& [server, answer] : answers) {
+      if (answer && !answer->empty()) return answer;
+    }
+    for (std::size_t server = 0; answers.contains(server); ++server) {
+      if (answers[server]) return answers[server];
+    }
+    return {};
+  };
+  std::vector<std::jthread> queries;
+  const auto is_settled = [&] { return conclude() || answers.size() == queries.size(); };
+  std::unique_lock lock(mutex);
+  for (std::size_t server = 0; server < servers_.size() && !conclude(); ++server) {
+    queries.emplace_back([&, server](const std::stop_token& stop) {
+      Answer answer = AskNameServer(servers_[server], Candidates(name), stop);
+      const std::scoped_lock answering(mutex);
+      answers[server] = std::move(answer);
+      changed.notify_one();
+    });
+    changed.wait_for(lock, kBeforeNextServer, is_settled);
+  }
+  changed.wait(lock, is_settled);
+  return conclude();
+}
+
+NameService::Answer NameService::Resolve(const std::string& name) const {
   const auto listed = hosts_.find(LowerCase(name.substr(0, name.find_last_not_of('.') + 1)));
   if (listed != hosts_.end()) return listed->second;
-  const auto ask = [&](const UniqueFd& server) -> std::optional<std::vector<std::string>> {
-    for (const std::string& candidate : Candidates(name)) {
-      for (const int type : {ns_t_a, ns_t_aaaa}) {
-        auto addresses = AskNameServer(server, candidate, type);
-        if (!addresses || !addresses->empty()) return addresses;
-      }
-    }
-    return std::vector<std::string>();
-  };
-  for (const std::string& address : servers_) {
-    const UniqueFd server = ConnectToNameServer(address);
-    if (auto addresses = server ? ask(server) : std::nullopt) return *std::move(addresses);
-  }
-  return {};
+  const auto start = std::chrono::steady_clock::now();
+  std::unique_lock lock(mutex_);
+  const auto known = slow_lookups_.find(name);
+  if (known != slow_lookups_.end() && start < known->second.until) return known->second.answer;
+  lock.unlock();
+  Answer answer = AskNameServers(name);
+  const auto end = std::chrono::steady_clock::now();
+  lock.lock();
+  if (end - start > kSlowLookup) slow_lookups_[name] = {answer, end + std::chrono::minutes(1)};
+  return answer;
 }
 
 }  // namespace rescue::host

@@ -11,8 +11,8 @@ TEST_CASE("TheHostsFileAnswersWithoutANameServer") {
   const NameService names("# kubelet\n10.244.0.4\tEtcd-2.svc etcd-2 # own\nnonsense other\n", "");
   CHECK(names.Resolve("etcd-2.svc.") == Names{"10.244.0.4"});
   CHECK(names.Resolve("etcd-2") == Names{"10.244.0.4"});
-  CHECK(names.Resolve("own").empty());
-  CHECK(names.Resolve("other").empty());
+  CHECK(names.Resolve("own").value_or(Names()).empty());
+  CHECK(names.Resolve("other").value_or(Names()).empty());
 }
 
 TEST_CASE("ShortNamesAreTriedWithTheSearchDomainsFirst") {

@@ -33,14 +33,33 @@ ino_t IdOfNamespace(const std::string& path) {
   return ::stat(path.c_str(), &status) == 0 ? status.st_ino : 0;
 }
 
+std::string ReadOrEmpty(const std::string& path) {
+  const auto bytes = ReadSmallFile(path, 16 * kMiB);
+  return bytes && *bytes ? std::string(AsText(**bytes)) : std::string();
+}
+
+// The same files give the same object, which remembers its slow lookups.
+std::shared_ptr<const NameService> NameServiceFor(std::string_view hosts,
+                                                  std::string_view resolver) {
+  static std::mutex mutex;
+  static std::map<std::pair<std::string, std::string>, std::shared_ptr<const NameService>> services;
+  const std::scoped_lock lock(mutex);
+  auto& service = services[{std::string(hosts), std::string(resolver)}];
+  if (!service) service = std::make_shared<NameService>(hosts, resolver);
+  return service;
+}
+
+std::shared_ptr<const NameService> NamesOfMachine() {
+  return NameServiceFor(ReadOrEmpty("/etc/hosts"), ReadOrEmpty("/etc/resolv.conf"));
+}
+
 // A link in a container must not lead to this machine's files.
 std::string ReadWithoutLinks(const std::filesystem::path& path) {
   std::error_code error;
   if (is_symlink(path.parent_path(), error) || !is_regular_file(symlink_status(path, error))) {
     return {};
   }
-  const auto bytes = ReadSmallFile(path, kMiB);
-  return bytes && *bytes ? std::string(AsText(**bytes)) : std::string();
+  return ReadOrEmpty(path);
 }
 
 // Registers the name service of the calling thread's namespace for as long as it lives.
@@ -83,13 +102,14 @@ std::optional<Network> NetworkOf(pid_t process, const std::string& hosts_file) {
     if (hosts == read("", "hosts") && resolver == read("", "resolv.conf")) return std::nullopt;
     space = {};
   }
-  return Network{std::move(space), std::make_shared<const NameService>(hosts, resolver)};
+  return Network{std::move(space),
+                 process == ::getpid() ? NamesOfMachine() : NameServiceFor(hosts, resolver)};
 }
 
 Network NetworkWithAddress(const std::string& address,
                            const std::vector<std::string>& namespace_files, std::string_view hosts,
                            std::string_view resolver) {
-  Network network{{}, std::make_shared<const NameService>(hosts, resolver)};
+  Network network{{}, NameServiceFor(hosts, resolver)};
   const auto wanted = ParseIpAddress(address);
   // A pod in the node's own network has the node's address.
   if (!wanted || IsOfThisMachine(*wanted)) return network;
@@ -114,11 +134,10 @@ void RunIn(const std::optional<Network>& network, const std::function<void()>& w
   }).get();
 }
 
-std::shared_ptr<const NameService> EnteredNameService() {
+std::shared_ptr<const NameService> CurrentNameService() {
   const std::scoped_lock lock(Entered().mutex);
-  if (Entered().by_namespace.empty()) return nullptr;
   const auto found = Entered().by_namespace.find(IdOfNamespace(PathOfThisThread("ns/net")));
-  return found == Entered().by_namespace.end() ? nullptr : found->second;
+  return found == Entered().by_namespace.end() ? NamesOfMachine() : found->second;
 }
 
 }  // namespace rescue::host

@@ -32,7 +32,8 @@ Network NetworkWithAddress(const std::string& address,
 // network, or without the permission to enter it, `work` runs where the caller is.
 void RunIn(const std::optional<Network>& network, const std::function<void()>& work);
 
-// Returns the name service of the network that the calling thread has entered with RunIn, or null.
-std::shared_ptr<const NameService> EnteredNameService();
+// Returns the name service of the network that the calling thread has entered with RunIn, or else
+// that of this machine.
+std::shared_ptr<const NameService> CurrentNameService();
 
 }  // namespace rescue::host

@@ -21,7 +21,7 @@ TlsContext NewTlsContext();
 struct Limits {
   std::chrono::milliseconds connect = std::chrono::seconds(15);
   std::chrono::milliseconds silence = std::chrono::seconds(60);
-  // From resolving the host name to the last byte of the response.
+  // From the first connection attempt to the last byte of the response.
   std::optional<std::chrono::milliseconds> total = {};
   std::size_t max_body = 64 * kMiB;  // unless a sink takes it
   std::stop_token stop = {};         // ends the request like a timeout
@@ -37,6 +37,8 @@ class Timer {
 
   const Limits& limits() const { return limits_; }
   bool HasExpired() const;
+  // Gives back time that was not spent waiting for the server.
+  void Extend(Clock::duration time) const { start_ += time; }
   // Waits up to `patience` for one of the events. It polls once even if the time is over, so an
   // event is not missed because this process got no CPU time.
   bool Wait(std::span<pollfd> events, Clock::duration patience) const;
@@ -45,7 +47,7 @@ class Timer {
 
  private:
   Limits limits_;
-  Clock::time_point start_ = Clock::now();
+  mutable Clock::time_point start_ = Clock::now();
 };
 
 class Stream {

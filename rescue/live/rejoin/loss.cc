@@ -100,7 +100,7 @@ std::string DescribeOtherChoice(const Loss& loss) {
   return etcd::DescribeChoice("this member", loss.parting.second);
 }
 
-Error RefuseLoss(const Loss& loss, const std::string& diagnose) {
+Error RefuseLoss(const Loss& loss, Steps to_keep) {
   Error error(ErrorKind::kRefused, "would-lose-writes",
               "cannot rejoin without consent: it loses " + DescribeLoss(loss),
               "check that this is the member to replace, then add --accept-loss. The old data is "
@@ -114,7 +114,7 @@ Error RefuseLoss(const Loss& loss, const std::string& diagnose) {
   error.hint =
       "this member may be the one to keep: `etcd-rescue diagnose` and `etcd-rescue compare` show "
       "how. Add --accept-loss only if you want the cluster's state instead (the old data is kept)";
-  error.steps = {{.command = diagnose, .action = Action::kDiagnose}};
+  error.steps = std::move(to_keep);
   return error;
 }
 

@@ -42,6 +42,6 @@ std::string DescribeOtherChoice(const Loss& loss);
 
 // Returns the error "would-lose-writes" (kRefused). For the better copy, its step is `diagnose`,
 // the command that leads to keeping this data.
-Error RefuseLoss(const Loss& loss, const std::string& diagnose);
+Error RefuseLoss(const Loss& loss, Steps to_keep);
 
 }  // namespace rescue::rejoin

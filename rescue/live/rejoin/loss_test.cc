@@ -33,8 +33,9 @@ TEST_CASE("TheLossNamesTheKeysOfBothSides") {
   const Loss behind = LossAt(3, 30);
   CHECK(DescribeLoss(behind) == "3 keys under own");
   CHECK(DescribeOtherChoice(behind) == "keeping this member loses 30 keys under other");
-  CHECK(RefuseLoss(behind, "diagnose").steps.empty());
-  CHECK(RefuseLoss(LossAt(30, 3), "diagnose").steps.at(0).action == Action::kDiagnose);
+  CHECK(RefuseLoss(behind, {{.action = Action::kDiagnose}}).steps.empty());
+  CHECK(RefuseLoss(LossAt(30, 3), {{.action = Action::kDiagnose}}).steps.at(0).action ==
+        Action::kDiagnose);
   CHECK(LossOf(CommonPast().Delete("old0").Put("new"), CommonPast()).lost_keys() ==
         Keys{"new", "old0"});
   CHECK(!LossOf(CommonPast().Beat(90), CommonPast().Put("other")).needs_consent());

@@ -15,15 +15,13 @@ std::vector<CommandOption> RestoreInPlace() {
   return {{"--strategy", "restore"}, {"--keep-ids"}, {"--bump-revision", "1"}};
 }
 constexpr int kTimesBehindToBelieve = 8;
-// An empty database is smaller, so a larger file is data from the leader.
-constexpr std::uint64_t kEmptyDatabaseBytes = 128 * kKiB;
 
-// Returns the size of the database, or of the snapshot that is being received.
-std::uint64_t ReceivedBytes(const FileView& data) {
+// Returns the size of the largest file in member/snap whose name has this prefix.
+std::uint64_t LargestInSnap(const FileView& data, std::string_view prefix) {
   std::uint64_t largest = 0;
   for (const DirectoryEntry& entry : node::EntriesOf(data, etcd::kSnapDirectory)) {
     const auto file = data.Stat(JoinPath(etcd::kSnapDirectory, entry.name));
-    if (file) largest = std::max(largest, file->size);
+    if (file && entry.name.starts_with(prefix)) largest = std::max(largest, file->size);
   }
   return largest;
 }
@@ -82,12 +80,13 @@ void NewMember::NoteProgress(std::uint64_t now, std::uint64_t& most) {
   most = std::max(most, now);
 }
 
-std::uint64_t NewMember::LastIndexInWal() {
+std::uint64_t NewMember::FollowWal(const Cluster& cluster) {
   if (std::chrono::steady_clock::now() - wal_read_at_ >= kBetweenWalReads) {
     const auto log = raftlog::ReadLog(*target_.data, etcd::kLogDirectory);
     // Later entries, such as those of ProposeEntry, are no progress.
     const std::uint64_t enough = goal_ ? goal_->commit_index : first_commit_index_;
     if (log) NoteProgress(std::min(log->last_index(), enough), last_index_);
+    if (log && (!goal_ || last_index_ < enough)) relay_.Assist(target_, cluster.leader(), *log);
     wal_read_at_ = std::chrono::steady_clock::now();
   }
   return last_index_;
@@ -152,7 +151,10 @@ Status NewMember::CheckQuota(const Cluster& cluster, const ClusterMember& own,
 Result<bool> NewMember::IsCaughtUp(const Cluster& cluster) {
   ASSIGN_OR_RETURN(ClusterMember own, FindIn(cluster));
   const MemberStatus& leader = *cluster.leader().status;
-  const std::uint64_t bytes = ReceivedBytes(*target_.data);
+  const std::uint64_t bytes = LargestInSnap(*target_.data, "");
+  // The database proves nothing, because etcd preallocates it. A snapshot arrives under this name.
+  const std::uint64_t incoming = LargestInSnap(*target_.data, "tmp");
+  NoteProgress(incoming, most_incoming_);
   if (first_commit_index_ == 0) first_commit_index_ = leader.commit_index;
   if (!goal_) NoteProgress(bytes, most_bytes_);
   RETURN_IF_ERROR(CheckQuota(cluster, own));
@@ -177,19 +179,32 @@ Result<bool> NewMember::IsCaughtUp(const Cluster& cluster) {
     return LogDiverges(cluster, target_, own.status->revision, leader.revision);
   }
   // A start script may keep the client port closed until the member is a voter.
-  const std::uint64_t last_index = LastIndexInWal();
+  const std::uint64_t last_index = FollowWal(cluster);
   const bool is_applying = own.error && own.error->code == http::failure::kTimeout;
   if (goal_ && last_index >= goal_->commit_index && !is_applying) return true;
-  if (last_index == 0 && bytes <= kEmptyDatabaseBytes) {
+  if (!relay_.problem().empty() && incoming == 0) {
+    return NotYet("etcd hears from the leader, but its replies do not arrive: " + relay_.problem(),
+                  {{.sentence = fmt::format(
+                        "check the firewall and the peer certificates between this node and {0}, "
+                        "and that --initial-advertise-peer-urls of {0} has its current address",
+                        causes::NameOf(cluster.leader().member))}});
+  }
+  if (last_index == 0 && incoming == 0) {
     return NotYet("etcd is running, but has received nothing from the leader",
                   {{.sentence = fmt::format(
                         "check the firewall and the peer certificates between the other "
                         "members and {}",
                         Printable(fmt::format("{}", fmt::join(own.member.peer_urls, ",")), 200))}});
   }
+  const std::string received =
+      incoming > 0
+          ? fmt::format("{} of the leader's {} database",
+                        FormatSize(std::min(incoming, leader.db_size)), FormatSize(leader.db_size))
+          : fmt::format("{} of {}", last_index,
+                        Plural(goal_ ? goal_->commit_index : first_commit_index_, "# Raft entry",
+                               "# Raft entries"));
   return NotYet(
-      fmt::format("etcd is running, and has received {} of the leader's {} database",
-                  FormatSize(std::min(bytes, leader.db_size)), FormatSize(leader.db_size)),
+      "etcd is running, and has received " + received,
       {{.sentence = "check etcd's log, and the network between this node and the leader"}});
 }
 

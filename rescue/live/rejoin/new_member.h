@@ -2,6 +2,7 @@
 #pragma once
 
 #include "rescue/live/rejoin/membership.h"
+#include "rescue/live/rejoin/reply_relay.h"
 #include "rescue/repair/datadir/data_dir.h"
 
 namespace rescue::rejoin {
@@ -34,7 +35,7 @@ class NewMember {
   Status CheckQuota(const Cluster& cluster, const ClusterMember& own,
                     bool always_list_alarms = false);
   void ProposeEntry(const Cluster& cluster);
-  std::uint64_t LastIndexInWal();
+  std::uint64_t FollowWal(const Cluster& cluster);
   void NoteProgress(std::uint64_t now, std::uint64_t& most);
 
   const std::uint64_t id_;
@@ -49,8 +50,10 @@ class NewMember {
   std::optional<MemberStatus> goal_;      // the leader's state when the member first connected
   std::uint64_t first_commit_index_ = 0;  // the leader's, when the wait began
   std::uint64_t quota_ = 0;               // of the new member; 0 while it is unknown
+  std::uint64_t most_incoming_ = 0;
   std::uint64_t most_bytes_ = 0;
   std::uint64_t most_applied_ = 0;
+  ReplyRelay relay_;
   std::uint64_t last_index_ = 0;
   std::chrono::steady_clock::time_point wal_read_at_ = std::chrono::steady_clock::now();
   std::chrono::steady_clock::time_point proposed_at_;

@@ -1,5 +1,6 @@
 #include "rescue/live/rejoin/rejoin.h"
 
+#include "rescue/advice/causes/diagnosis.h"
 #include "rescue/advice/procedures/replace_member.h"
 #include "rescue/live/cluster/member_client.h"
 #include "rescue/live/local/directories.h"
@@ -39,10 +40,10 @@ bool StartEtcd(const Outcome& outcome, const datadir::Target& target, const Prog
   return is_started;
 }
 
-std::string DiagnoseCommand(const datadir::Target& target) {
+StepCommand DiagnoseCommand(const datadir::Target& target) {
   StepCommand command = RescueCommand("diagnose", target.argument, target.options);
   std::ranges::copy(datadir::OptionsOf(target.access), std::back_inserter(command.options));
-  return command.text();
+  return command;
 }
 
 // For a refusal after the old member has been removed.
@@ -90,7 +91,7 @@ Status Rejoin::CompareAgain(Plan& plan, Membership& membership, bool even_if_unc
   // A script could otherwise never replace a member that keeps accepting writes.
   const bool accepts_more = consent_.accepts_loss && !consent_.was_prompted && plan.may_lose_more;
   if (!ExceedsConsent(plan.loss, stated_, accepts_more)) return {};
-  Error refusal = RefuseLoss(plan.loss, outcome_.diagnose);
+  Error refusal = RefuseLoss(plan.loss, outcome_.to_keep);
   refusal.message += "; that is more than the plan has stated";
   if (datadir::IsLocked(machine_.target.places).is_yes()) {
     refusal.hint = "stop etcd here, so that it accepts no further writes; " + refusal.hint;
@@ -103,7 +104,7 @@ Status Rejoin::Observe(SecretBytes password) {
   const datadir::Target& target = machine_.target;
   LocalMember& local = machine_.local;
   outcome_.directory = target.name;
-  outcome_.diagnose = DiagnoseCommand(target);
+  outcome_.diagnose = DiagnoseCommand(target).text();
   if (!procedures::Rejoins(target.places.host)) {
     outcome_.own_way = procedures::ReplaceMemberStep(
         target.places.host, {local.id, local.name, local.peer_urls, {}}, {});
@@ -138,6 +139,10 @@ Status Rejoin::Observe(SecretBytes password) {
       outcome_.kept_directory = kept.path;
     }
   }
+  // diagnose has no login, so it would not see the loss, and would lead back here.
+  outcome_.to_keep = request_.user.empty()
+                         ? Steps{{.command = outcome_.diagnose, .action = Action::kDiagnose}}
+                         : causes::ComparisonSteps(plan.voters, plan.name, DiagnoseCommand(target));
   machine_.data = {};
   local.peer_urls = plan.peer_urls;
   outcome_.unit = SystemdUnitOf(target);

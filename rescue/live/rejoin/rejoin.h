@@ -22,6 +22,7 @@ struct Outcome {
       container_start;         // the command with which it starts a container; may be empty
   std::string moved_manifest;  // the static pod's manifest that the plan moves back; may be empty
 
+  Steps to_keep;           // lead to keeping this member's data, in case it is the better copy
   bool has_begun = false;  // the cluster or the data directory may have been changed
   std::uint64_t member_id = 0;
   std::size_t voters = 0;

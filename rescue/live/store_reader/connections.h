@@ -5,8 +5,8 @@
 #include <mutex>
 
 #include "rescue/common/base/text_encoding.h"
+#include "rescue/common/base/trusted_cas.h"
 #include "rescue/live/network/client.h"
-#include "rescue/live/store_reader/trusted_cas.h"
 #include "rescue/repair/store/access.h"
 
 namespace rescue::store {

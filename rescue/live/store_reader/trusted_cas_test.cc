@@ -1,4 +1,4 @@
-#include "rescue/live/store_reader/trusted_cas.h"
+#include "rescue/common/base/trusted_cas.h"
 
 #include <sys/stat.h>
 

@@ -107,7 +107,7 @@ Status RejoinCommand::Confirm(const rejoin::Outcome& outcome) const {
   const rejoin::Plan& plan = *outcome.plan;
   // A restore has already decided against the old data, so the prompt is enough.
   if (plan.loss.needs_consent() && !accept_loss && !(plan.loss.follows_restore() && asks())) {
-    return Fail(rejoin::RefuseLoss(plan.loss, outcome.diagnose));
+    return Fail(rejoin::RefuseLoss(plan.loss, outcome.to_keep));
   }
   if (yes) return {};
   if (!asks()) {
@@ -186,7 +186,7 @@ int RejoinCommand::Run(const Typed& typed) const {
     // Scripts run the command behind `next`, so one that accepts a loss has another label.
     const rejoin::Loss& loss = outcome.plan->loss;
     const bool loses = loss.needs_consent();
-    if (loss.is_better_copy()) last.push_back({"next", outcome.diagnose, true});
+    if (loss.is_better_copy()) report::SaySteps("next", outcome.to_keep, last);
     last.push_back(
         {loses ? "override" : "next", Repeated(typed) + (loses ? " --accept-loss" : ""), true});
   } else {

@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <system_error>
 
+#include "rescue/advice/node/certificates.h"
 #include "rescue/advice/node/inventory.h"
 #include "rescue/advice/node/node_commands.h"
 #include "rescue/common/base/holders.h"
@@ -376,6 +377,10 @@ Result<Target> OpenVolumeData(const RealFileSystem& volume, const std::string& v
   ASSIGN_OR_RETURN(LogPlace log, FindLogOnVolume(volume, *files, layout, log_directory));
   SetPlaces(target, std::move(files), std::move(log));
   target.places.host = NodeForData(layout, *target.data);
+  if (auto& clients = target.places.host.clients) {
+    clients->chosen =
+        node::ChooseClientFiles(*VolumeFiles(volume), layout, /*is_this_machine=*/false);
+  }
   if (!journal_directory.empty()) {
     ASSIGN_OR_RETURN(target.journal, PlaceOnMachine(journal_directory));
     RETURN_IF_ERROR(RefuseJournalInside(target));

@@ -1,6 +1,7 @@
 #include "rescue/repair/datadir/node_for_data.h"
 
 #include "rescue/advice/node/address.h"
+#include "rescue/advice/node/certificates.h"
 #include "rescue/advice/node/installed.h"
 #include "rescue/advice/procedures/steps.h"
 #include "rescue/common/base/linked_files.h"
@@ -70,8 +71,10 @@ node::Node NodeForData(const node::Layout& layout, const FileView& data) {
 }
 
 node::Node NodeOnMachine(const node::Layout& layout, node::Node host) {
-  if (layout.is_mounted) return host;
   const auto root = MachineFiles();
+  if (host.clients)
+    host.clients->chosen = node::ChooseClientFiles(*root, layout, !layout.is_mounted);
+  if (layout.is_mounted) return host;
   // NOLINTNEXTLINE(concurrency-mt-unsafe): nothing changes the environment
   const char* const variable = std::getenv("PATH");
   const std::string_view path = variable == nullptr ? "" : variable;

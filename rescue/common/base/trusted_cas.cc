@@ -1,14 +1,15 @@
-#include "rescue/live/store_reader/trusted_cas.h"
+#include "rescue/common/base/trusted_cas.h"
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
+#include <openssl/x509v3.h>
 
 #include <filesystem>
 #include <ranges>
 
-#include "rescue/repair/store/credentials.h"
+#include "rescue/common/base/unique_fd.h"
 
-namespace rescue::store {
+namespace rescue {
 namespace {
 
 // The first one that has a certificate is used.
@@ -24,8 +25,9 @@ constexpr const char* kCaDirectories[] = {"/etc/ssl/certs", "/etc/pki/tls/certs"
 
 // Returns whether the file has a certificate.
 Result<bool> AddCaFile(const std::string& path, SystemCas& cas) {
-  ASSIGN_OR_RETURN(const std::string text, ReadText(path));
-  std::set<std::string> found = SplitCertificates(text);
+  ASSIGN_OR_RETURN(const auto pem, ReadSmallFile(path, 16 * kMiB));
+  if (!pem) return Fail(ErrorKind::kUsage, "not-found", fmt::format("read {}: no such file", path));
+  std::set<std::string> found = SplitCertificates(AsText(*pem));
   const bool has_any = !found.empty();
   cas.certificates.merge(found);
   return has_any;
@@ -47,10 +49,47 @@ bool AddCaDirectory(const std::string& directory, SystemCas& cas) {
   return has_any;
 }
 
+// Without an authority key ID, OpenSSL takes such a certificate for self-signed, and looks for no
+// issuer. It goes on with its other checks if this returns 1, but would skip the CA's constraints.
+int AcceptNamesakeOfCa(int is_valid, X509_STORE_CTX* check) {
+  const int error = ::X509_STORE_CTX_get_error(check);
+  if (is_valid == 1 || (error != X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT &&
+                        error != X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN)) {
+    return is_valid;
+  }
+  X509* const certificate = ::X509_STORE_CTX_get_current_cert(check);
+  STACK_OF(X509)* const namesakes =
+      ::X509_STORE_CTX_get1_certs(check, ::X509_get_issuer_name(certificate));
+  (void)::ERR_set_mark();
+  for (int i = 0; i < sk_X509_num(namesakes); ++i) {
+    X509* const ca = sk_X509_value(namesakes, i);
+    const long path_length = ::X509_get_pathlen(ca);
+    const bool may_sign =
+        ::X509_check_ca(ca) != 0 && ::X509_get_ext_by_NID(ca, NID_name_constraints, -1) < 0 &&
+        (path_length < 0 || path_length >= ::X509_STORE_CTX_get_error_depth(check)) &&
+        ::X509_cmp_timeframe(::X509_STORE_CTX_get0_param(check), ::X509_get0_notBefore(ca),
+                             ::X509_get0_notAfter(ca)) == 0;
+    if (may_sign && ::X509_verify(certificate, ::X509_get0_pubkey(ca)) == 1) is_valid = 1;
+  }
+  (void)::ERR_pop_to_mark();
+  sk_X509_pop_free(namesakes, ::X509_free);
+  if (is_valid == 1) ::X509_STORE_CTX_set_error(check, X509_V_OK);
+  return is_valid;
+}
+
 }  // namespace
 
+void VerifyLikeEtcd(X509_STORE* store) {
+  (void)::X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
+  ::X509_STORE_set_verify_cb(store, AcceptNamesakeOfCa);
+}
+
 CaLocations CaLocations::FromEnvironment() {
-  return {Environment("SSL_CERT_FILE"), Environment("SSL_CERT_DIR"), ""};
+  const auto value_of = [](const char* name) {
+    const char* const value = ::secure_getenv(name);
+    return value == nullptr ? "" : value;
+  };
+  return {value_of("SSL_CERT_FILE"), value_of("SSL_CERT_DIR"), ""};
 }
 
 SystemCas ReadSystemCas(const CaLocations& locations) {
@@ -109,4 +148,4 @@ std::shared_ptr<X509_STORE> MakeCertificateStore(const std::set<std::string>& ce
   return has_any ? store : nullptr;
 }
 
-}  // namespace rescue::store
+}  // namespace rescue

@@ -1,12 +1,12 @@
-// The CA certificates with which an object store's certificate is verified. A static binary cannot
-// rely on OpenSSL's default paths, which are those of the distribution that built it.
+// The CA certificates with which etcd's members and object stores are verified. A static binary
+// cannot rely on OpenSSL's default paths, which are those of the distribution that built it.
 #pragma once
 
 #include <openssl/types.h>
 
 #include "rescue/common/base/base.h"
 
-namespace rescue::store {
+namespace rescue {
 
 // Where a machine keeps its CA certificates.
 struct CaLocations {
@@ -32,4 +32,8 @@ std::set<std::string> SplitCertificates(std::string_view pem);
 // Returns a store with those certificates that can be decoded, or nullptr if there are none.
 std::shared_ptr<X509_STORE> MakeCertificateStore(const std::set<std::string>& certificates);
 
-}  // namespace rescue::store
+// Makes the store accept what etcd accepts: every certificate in it is trusted, also an
+// intermediate one, and a certificate may have the same subject as the CA that has signed it.
+void VerifyLikeEtcd(X509_STORE* store);
+
+}  // namespace rescue
