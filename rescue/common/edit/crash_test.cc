@@ -8,6 +8,7 @@
 #include "rescue/common/base/real_file_system.h"
 #include "rescue/common/edit/executor.h"
 #include "rescue/common/edit/scenarios_testing.h"
+#include "rescue/common/edit/without_exchange.h"
 #include "tests/support/fault_file_system.h"
 #include "tests/support/fixtures.h"
 #include "tests/support/memory_file_system.h"
@@ -69,6 +70,8 @@ struct World {
 testing::PatternBuilder pattern_builder;  // NOLINT: it has no state
 
 EditList Restored() { return testing::RestorePlan(EtcdAttributes()); }
+
+EditList RestoredByRenames() { return WithoutExchange(FilledFiles(), Restored()).value(); }
 
 EditList FirstRestored() { return testing::FirstRestorePlan(EtcdAttributes()); }
 
@@ -227,12 +230,14 @@ TEST_CASE("A crash at any operation of a rebuild is undone or complete", "[exhau
 
 TEST_CASE("A failed operation of a build is taken back at once", "[exhaustive]") {
   CheckOneShots(Restored());
+  CheckOneShots(RestoredByRenames());
   CheckOneShots(FirstRestored());
 }
 
 TEST_CASE("A crash at any operation of a build leaves the old directory or the new one",
           "[exhaustive]") {
   CheckDeaths(Restored());
+  CheckDeaths(RestoredByRenames());
   CheckDeaths(FirstRestored());
 }
 
@@ -264,6 +269,7 @@ TEST_CASE("Undo can fail once at any operation and be repeated", "[exhaustive]")
     CheckUndoInterrupted(testing::AppendPlan(), kind, Unsynced::kLost);
     CheckUndoInterrupted(Rebuild(), kind, Unsynced::kLost);
     CheckUndoInterrupted(Restored(), kind, Unsynced::kLost);
+    CheckUndoInterrupted(RestoredByRenames(), kind, Unsynced::kLost);
     CheckUndoInterrupted(FirstRestored(), kind, Unsynced::kLost);
   }
 }

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include "rescue/common/base/whole_file.h"
 #include "rescue/common/edit/built_directory.h"
 #include "rescue/common/edit/draft.h"
 #include "rescue/common/edit/names.h"
@@ -30,10 +31,11 @@ struct Reverse {
   Status operator()(const Rename& e) const { return data.Rename(e.to, e.from); }
   Status operator()(const Remove& e) const {
     ASSIGN_OR_RETURN(const FileStatus parent, data.Stat(ParentPath(e.path)));
-    Attributes attributes;
-    attributes.mode = directory ? 0700 : 0600;
-    attributes.uid = parent.attributes.uid;
-    attributes.gid = parent.attributes.gid;
+    Attributes attributes = OwnAttributes(directory ? 0700 : 0600);
+    if (attributes.uid == 0) {
+      attributes.uid = parent.attributes.uid;
+      attributes.gid = parent.attributes.gid;
+    }
     return directory ? data.MakeDirectory(e.path, attributes) : data.CreateFile(e.path, attributes);
   }
   template <typename Other>

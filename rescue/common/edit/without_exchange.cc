@@ -1,10 +1,11 @@
 #include "rescue/common/edit/without_exchange.h"
 
+#include "rescue/common/base/whole_file.h"
+
 namespace rescue::edit {
 
 Result<EditList> WithoutExchange(const FileView& data, const EditList& edits) {
   const std::string blocker(kStartBlocker);
-  ASSIGN_OR_RETURN(const FileStatus directory, data.Stat(""));
   // An etcd that was killed during its test has left the file behind.
   ASSIGN_OR_RETURN(bool is_taken, Exists(data, blocker));
   EditList result;
@@ -16,7 +17,7 @@ Result<EditList> WithoutExchange(const FileView& data, const EditList& edits) {
     }
     if (std::exchange(is_taken, false)) result.emplace_back(Remove{blocker});
     const std::string parked = exchange->first + ".before-exchange";
-    result.emplace_back(MakeDirectory{blocker, directory.attributes});
+    result.emplace_back(MakeDirectory{blocker, KeptBeside(data, 0700)});
     result.emplace_back(Rename{exchange->first, parked});
     result.emplace_back(Rename{exchange->second, exchange->first});
     result.emplace_back(Rename{parked, exchange->second});

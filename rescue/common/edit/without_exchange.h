@@ -10,6 +10,9 @@ namespace rescue::edit {
 // is a directory, etcd exits with "cannot access data directory".
 inline constexpr std::string_view kStartBlocker = ".touch";
 
+// Whether those renames were interrupted. Only undo can then tell which directory is which.
+inline bool IsStartBlocked(const FileView& data) { return data.List(kStartBlocker).has_value(); }
+
 // Returns edits with the same result. etcd cannot start on any of their additional states.
 Result<EditList> WithoutExchange(const FileView& data, const EditList& edits);
 

@@ -1,9 +1,8 @@
 rescue_library(toolbox DEPENDS lib_shared lib_check lib_rejoin lib_undelete lib_initialize CLI11::CLI11)
-add_executable(etcd-rescue main/main.cc)
+add_executable(etcd-rescue main/main.cc main/without_clone3.cc)
 target_link_libraries(etcd-rescue PRIVATE lib_toolbox)
 target_compile_definitions(etcd-rescue PRIVATE ETCD_RESCUE_COMMIT="$ENV{ETCD_RESCUE_COMMIT}")  # of a release
 if(RESCUE_STATIC)
-  target_sources(etcd-rescue PRIVATE main/without_clone3.cc)
   target_link_options(etcd-rescue PRIVATE LINKER:--wrap=__clone3)
 endif()
 

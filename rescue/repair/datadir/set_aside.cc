@@ -3,6 +3,7 @@
 #include <filesystem>
 
 #include "rescue/common/base/linked_files.h"
+#include "rescue/common/edit/without_exchange.h"
 #include "rescue/etcd/backup/restore_builder.h"
 #include "rescue/repair/datadir/rejoin_marker.h"
 
@@ -91,6 +92,7 @@ Steps PutBackInPlace(const Target& target, const SetAside& copy) {
 std::vector<SetAside> ListCopies(const Target& target) {
   std::vector<SetAside> copies;
   if (target.name.empty() && target.volume == nullptr) return copies;
+  if (target.data && edit::IsStartBlocked(*target.data)) return copies;
   for (const KeptData& kept : FindKeptData(target)) {
     copies.push_back({Origin::kRejoin, JoinPath(kept.path, "member"), kept.wal_path});
   }

@@ -4,6 +4,7 @@
 #include <system_error>
 
 #include "rescue/common/base/step_list.h"
+#include "rescue/common/edit/without_exchange.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/raftlog/log.h"
 
@@ -146,7 +147,7 @@ Result<LogPlace> UnlessNearby(const RealFileSystem& directory, const FileView& f
   ASSIGN_OR_RETURN(const bool has_backend, Exists(directory, etcd::kBackendPath));
   ASSIGN_OR_RETURN(const bool has_log,
                    usual.files ? HoldsLog(*usual.files, "") : HoldsLog(directory, kLogPath));
-  if (has_log || !has_backend) return usual;
+  if (has_log || !has_backend || edit::IsStartBlocked(directory)) return usual;
   for (const std::string& folder : {JoinPath(path, "member"), path, ParentPath(path)}) {
     const auto entries = files.List(folder);
     for (const DirectoryEntry& entry : entries.value_or(std::vector<DirectoryEntry>())) {
