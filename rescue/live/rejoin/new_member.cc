@@ -80,13 +80,14 @@ void NewMember::NoteProgress(std::uint64_t now, std::uint64_t& most) {
   most = std::max(most, now);
 }
 
-std::uint64_t NewMember::FollowWal(const Cluster& cluster) {
+std::uint64_t NewMember::FollowWal(const Cluster& cluster, bool is_receiving_snapshot) {
   if (std::chrono::steady_clock::now() - wal_read_at_ >= kBetweenWalReads) {
     const auto log = raftlog::ReadLog(*target_.data, etcd::kLogDirectory);
     // Later entries, such as those of ProposeEntry, are no progress.
     const std::uint64_t enough = goal_ ? goal_->commit_index : first_commit_index_;
     if (log) NoteProgress(std::min(log->last_index(), enough), last_index_);
-    if (log && (!goal_ || last_index_ < enough)) relay_.Assist(target_, cluster.leader(), *log);
+    if (log && !is_receiving_snapshot && (!goal_ || last_index_ < enough))
+      relay_.Assist(target_, cluster.leader(), *log);
     wal_read_at_ = std::chrono::steady_clock::now();
   }
   return last_index_;
@@ -155,6 +156,7 @@ Result<bool> NewMember::IsCaughtUp(const Cluster& cluster) {
   // The database proves nothing, because etcd preallocates it. A snapshot arrives under this name.
   const std::uint64_t incoming = LargestInSnap(*target_.data, "tmp");
   NoteProgress(incoming, most_incoming_);
+  relay_.NoteLeader(leader);
   if (first_commit_index_ == 0) first_commit_index_ = leader.commit_index;
   if (!goal_) NoteProgress(bytes, most_bytes_);
   RETURN_IF_ERROR(CheckQuota(cluster, own));
@@ -179,7 +181,7 @@ Result<bool> NewMember::IsCaughtUp(const Cluster& cluster) {
     return LogDiverges(cluster, target_, own.status->revision, leader.revision);
   }
   // A start script may keep the client port closed until the member is a voter.
-  const std::uint64_t last_index = FollowWal(cluster);
+  const std::uint64_t last_index = FollowWal(cluster, /*is_receiving_snapshot=*/incoming > 0);
   const bool is_applying = own.error && own.error->code == http::failure::kTimeout;
   if (goal_ && last_index >= goal_->commit_index && !is_applying) return true;
   if (!relay_.problem().empty() && incoming == 0) {
@@ -200,9 +202,7 @@ Result<bool> NewMember::IsCaughtUp(const Cluster& cluster) {
       incoming > 0
           ? fmt::format("{} of the leader's {} database",
                         FormatSize(std::min(incoming, leader.db_size)), FormatSize(leader.db_size))
-          : fmt::format("{} of {}", last_index,
-                        Plural(goal_ ? goal_->commit_index : first_commit_index_, "# Raft entry",
-                               "# Raft entries"));
+          : fmt::format("the leader's log up to index {}", last_index);
   return NotYet(
       "etcd is running, and has received " + received,
       {{.sentence = "check etcd's log, and the network between this node and the leader"}});

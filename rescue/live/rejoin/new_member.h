@@ -35,7 +35,7 @@ class NewMember {
   Status CheckQuota(const Cluster& cluster, const ClusterMember& own,
                     bool always_list_alarms = false);
   void ProposeEntry(const Cluster& cluster);
-  std::uint64_t FollowWal(const Cluster& cluster);
+  std::uint64_t FollowWal(const Cluster& cluster, bool is_receiving_snapshot);
   void NoteProgress(std::uint64_t now, std::uint64_t& most);
 
   const std::uint64_t id_;

@@ -53,15 +53,18 @@ Status PostReply(http::Client& client, const std::string& url, const MemberStatu
 
 }  // namespace
 
+void ReplyRelay::NoteLeader(const MemberStatus& leader) {
+  if (std::exchange(term_, leader.term) != leader.term || next_rejection_ <= last_index_) {
+    next_rejection_ = leader.commit_index + kUncommittedEntries;
+  }
+}
+
 void ReplyRelay::Assist(const datadir::Target& target, const ClusterMember& leader,
                         const raftlog::Log& wal) {
   const MemberStatus& status = *leader.status;
-  const bool is_new_term = std::exchange(term_, status.term) != status.term;
   const bool has_advanced = std::exchange(last_index_, wal.last_index()) != wal.last_index();
-  if (is_new_term || next_rejection_ <= last_index_) {
-    next_rejection_ = status.commit_index + kUncommittedEntries;
-  }
-  if (is_new_term || has_advanced || !wal.hard_state || wal.hard_state->term != term_) return;
+  problem_.clear();
+  if (has_advanced || !wal.hard_state || wal.hard_state->term != term_) return;
 
   const std::uint64_t committed = std::min(wal.hard_state->commit, last_index_);
   http::Client client({.tls = live::LoadTlsForProbe(live::PeerTlsFiles(target)),

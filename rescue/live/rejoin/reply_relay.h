@@ -16,6 +16,8 @@ namespace rescue::rejoin {
 
 class ReplyRelay {
  public:
+  // Call this from the moment that the member is added, also while its etcd is not running.
+  void NoteLeader(const MemberStatus& leader);
   // Call this regularly with the new member's WAL. It acts only if the member has heard from this
   // leader, and has received nothing since the previous call.
   void Assist(const datadir::Target& target, const ClusterMember& leader, const raftlog::Log& wal);
