@@ -60,6 +60,7 @@ Cause WithInquiry(const Situation& s, Cause cause, std::string question) {
   if (s.is_copy || s.responds() || ClientUrlOf(other).empty() ||
       !compat::Contains(rejoin, Action::kRejoin, &Step::action)) {
     cause.steps = DiagnoseOn(other);
+    if (!s.responds()) OfferReplacement(s, "replace this member", cause);
     return cause;
   }
   // From a pod of its own, this is the command that can reach the others.
@@ -393,11 +394,17 @@ Cause WithRejoin(const Situation& s, Cause cause) {
 }
 
 void OfferReplacement(const Situation& s, std::string condition, Cause& cause) {
-  if (s.home == nullptr) return;
-  const Cause replaced = WithRejoin(s, {});
-  if (!replaced.Does(Action::kRejoin) || replaced.cure != Cure::kRejoin) return;
-  cause.note = {Heading(std::move(condition))};
-  Append(cause.note, replaced.steps);
+  Steps steps;
+  if (s.home != nullptr) {
+    const Cause replaced = WithRejoin(s, {});
+    if (replaced.cure == Cure::kRejoin) steps = replaced.steps;
+  } else if (!s.not_asked.empty() && !s.is_copy) {
+    condition += " (only if the others serve)";
+    steps = RejoinSteps(s.commands.rejoin, &s.not_asked.front());
+  }
+  if (!compat::Contains(steps, Action::kRejoin, &Step::action)) return;
+  cause.note.push_back(Heading(std::move(condition)));
+  Append(cause.note, steps);
 }
 
 Cause WithRepair(const Situation& s, Cause cause) {

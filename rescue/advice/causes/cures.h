@@ -18,7 +18,8 @@ Cause WithComparison(const Situation& s, Cause cause);
 // Adds a line with the loss of keeping this member and of keeping `other`, if that is known.
 void AddBalance(const Situation& s, const MemberState& other, Cause& cause);
 
-// Sets the note to `condition` and the steps of WithRejoin, if a rejoin is allowed.
+// Adds `condition` and the steps of WithRejoin to the note, if a rejoin is allowed, or if the others
+// could not be asked. rejoin checks its preconditions itself.
 void OfferReplacement(const Situation& s, std::string condition, Cause& cause);
 
 // Building blocks of the other cures.

@@ -49,10 +49,38 @@ bool IsObstacle(const Situation& s, const Cause& cause) {
   return is_in_node && cause.severity == Severity::kOutage && !cause.Does(Action::kCompare);
 }
 
-std::string FindObstacle(const Situation& s, const std::vector<Cause>& causes) {
+// Starting an intact member helps only if it is merely stopped, or lacks quorum. Causes that lead
+// to a command of this program, or to a question, concern the whole cluster.
+bool KeepsFromStarting(const Cause& cause) {
+  const auto is_own_command = [](const Step& step) { return step.action >= Action::kDiagnose; };
+  return cause.severity == Severity::kOutage && cause.code != "stopped" &&
+         cause.code != "quorum-lost" && cause.cure == Cure::kManual && cause.question.empty() &&
+         std::ranges::none_of(cause.steps, is_own_command);
+}
+
+std::string FindObstacle(const Situation& s, const std::vector<Cause>& causes, bool is_intact) {
   const auto found =
       std::ranges::find_if(causes, [&](auto& cause) { return IsObstacle(s, cause); });
-  return found == causes.end() ? "" : found->summary;
+  if (found != causes.end()) return found->summary;
+  const bool would_be_started = is_intact && !s.responds();
+  return would_be_started && KeepsFromStarting(causes.front()) ? causes.front().summary : "";
+}
+
+// Returns the line with which etcd has exited, unless one of the causes accounts for it.
+std::string FindUnexplainedExit(const Situation& s, const std::vector<Cause>& causes) {
+  const auto explains = [&](const Cause& cause) {
+    return cause.code == "unknown" || s.DiedOf(cause.code) ||
+           (cause.code == "member-removed" && s.Logs(cause.code));
+  };
+  // A disk that is still full has a cause of its own.
+  if (s.responds() || s.DiedOf("disk-full") || std::ranges::any_of(causes, explains)) return {};
+  return s.log.last_fatal.empty() ? s.log.foreign_fatal : s.log.last_fatal;
+}
+
+Steps AfterSaving(const Situation& s, Steps steps) {
+  if (steps.empty() || !s.has_data()) return steps;
+  steps.insert(steps.begin(), s.commands.save_first.begin(), s.commands.save_first.end());
+  return steps;
 }
 
 // Returns how the first command of this program in the steps is typed on a node without a shell.
@@ -110,15 +138,19 @@ MemberReport MakeReport(const Situation& s, const std::vector<Cause>& causes) {
   report.responds = s.responds();
   report.serves = s.serves;
   report.is_repairable = s.has_data() && data.summary.usable() && !data.repair.is_possible.is_no();
-  report.obstacle = FindObstacle(s, causes);
+  report.obstacle = FindObstacle(s, causes, report.is_intact);
   report.loss = data.repair.loss;
   report.start = s.commands.start;
+  if (const std::string line = FindUnexplainedExit(s, causes); !line.empty()) {
+    report.start.push_back(
+        {.sentence = "if it exits again, first remove the cause of its last error: " + line});
+  }
   if (s.commands.shut_down.empty()) {
-    report.stop = ConfirmedStop(s);
+    report.stop = AfterSaving(s, ConfirmedStop(s));
   } else if (s.responds() || report.is_intact) {
     report.stop = s.commands.shut_down;
   }
-  report.apply = ApplySteps(s);
+  report.apply = AfterSaving(s, ApplySteps(s));
   report.consents = data.repair.consents;
   report.rejoin = s.commands.rejoin;
   return report;
@@ -177,7 +209,18 @@ Diagnosis Diagnose(const Observations& observations) {
                                   [&](const Cause& cause) { return IsObstacle(situation, cause); });
   }
   if (observations.is_empty()) MentionOtherData(situation, diagnosis.causes.front());
-  const Cause& first = diagnosis.first();
+  Cause& first = diagnosis.causes.front();
+  if (const std::string line = FindUnexplainedExit(situation, diagnosis.causes); !line.empty()) {
+    first.evidence +=
+        fmt::format("{}the last fatal log line: {}", first.evidence.empty() ? "" : "; ", line);
+  }
+  // Almost every cure ends etcd or replaces its pod, if only to change a flag.
+  const bool only_refers =
+      situation.serves && first.steps.size() == 1 && first.Does(Action::kDiagnose);
+  if (first.severity <= Severity::kDegraded && first.cure != Cure::kRejoin && !only_refers) {
+    Steps& earliest = first.if_yes.empty() ? first.steps : first.if_yes;
+    earliest = AfterSaving(situation, earliest);
+  }
   diagnosis.launch = Launch(situation.commands, first.steps);
   const bool is_data_safe = first.cure == Cure::kRejoin && IsDataSafe(situation);
   diagnosis.cluster = DescribeCluster(situation, is_data_safe ? ", so no data is at risk" : "");
@@ -190,6 +233,22 @@ Diagnosis Diagnose(const Observations& observations) {
   if (!situation.is_copy && (is_empty || !situation.self.member.peer_urls.empty())) {
     diagnosis.report = MakeReport(situation, diagnosis.causes);
   }
+  return diagnosis;
+}
+
+Diagnosis DiagnoseLostPod(const std::string& name_space, const std::string& pod) {
+  Diagnosis diagnosis;
+  diagnosis.member = Printable(pod);
+  diagnosis.checked = {"processes", "this machine's disk"};
+  diagnosis.causes = {
+      {.code = "undetermined",
+       .severity = Severity::kWarning,
+       .summary = fmt::format("etcd in pod {}/{} was not seen running, and its data was not found.",
+                              Printable(name_space), Printable(pod)),
+       .steps = {{.sentence = "find the pod's volume, and run diagnose on its data directory",
+                  .command = fmt::format("kubectl -n {} describe pod {}", ShellWord(name_space),
+                                         ShellWord(pod)),
+                  .action = Action::kLook}}}};
   return diagnosis;
 }
 

@@ -58,6 +58,9 @@ struct Diagnosis {
 
 Diagnosis Diagnose(const Observations& observations);
 
+// For a pod whose etcd was not seen running, and whose data was not found.
+Diagnosis DiagnoseLostPod(const std::string& name_space, const std::string& pod);
+
 nlohmann::json ToJson(const Diagnosis& diagnosis);
 
 // Returns the steps that lead to `compare`. They need no login, because each node reads its own

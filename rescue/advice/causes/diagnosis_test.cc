@@ -1,6 +1,8 @@
 // The decisions that tests/suites/symptoms cannot set up cheaply: combinations of causes and of members.
 #include "rescue/advice/causes/diagnosis.h"
 
+#include <unistd.h>
+
 #include <catch2/catch_test_macros.hpp>
 
 #include "rescue/advice/causes/may_apply.h"
@@ -441,6 +443,43 @@ TEST_CASE("CodesAndMessagesAreUnique") {
     CHECK(seen.insert(row.code).second);
     for (const Message& message : row.messages) CHECK(seen.insert(message.text).second);
   }
+}
+
+TEST_CASE("AMemberThatKeepsFailingIsNotSimplyStarted") {
+  Observations seen = Stopped({Reach::kNoLeader, Reach::kDown});
+  CHECK(Diagnose(seen).report.value().obstacle.empty());
+  for (const char* const line : {"listen tcp :2380: bind: address already in use", "odd"}) {
+    seen.log.last_fatal = line;
+    CHECK(Diagnose(seen).report.value().obstacle == Diagnose(seen).first().summary);
+  }
+  // Without quorum, the exit may be only a consequence.
+  seen.others.front().reach = Reach::kDown;
+  CHECK(Diagnose(seen).first().evidence.ends_with("the last fatal log line: odd"));
+  CHECK(TextOf(Diagnose(seen).report.value().start).contains("its last error: odd"));
+}
+
+TEST_CASE("AFailingScriptIsOfferedRejoinUnlessTheOthersAreKnownNotToServe") {
+  for (const Reach reach : {Reach::kHasLeader, Reach::kUnresolved, Reach::kNoLeader}) {
+    Observations seen = Stopped({reach, reach});
+    seen.log.has_script_failed = seen.log.keeps_restarting = true;
+    CHECK(TextOf(Diagnose(seen).first().note).contains("rejoin") == (reach != Reach::kNoLeader));
+  }
+}
+
+TEST_CASE("ALineThatSystemdIgnoresHidesNoCause") {
+  Observations seen = Stopped({Reach::kUnreachable, Reach::kUnreachable});
+  seen.configuration.ignored_lines = {{"etcd.service", 3, "no backslash"}};
+  const Diagnosis diagnosis = Diagnose(seen);
+  CHECK(diagnosis.first().Does(Action::kApply));
+  CHECK(diagnosis.causes.back().summary == "systemd ignores line 3 of etcd.service.");
+}
+
+TEST_CASE("RootIsSentToTheOwnerOfTheDataAndNotToSudo") {
+  Observations seen;
+  seen.access.unreadable = "permission denied";
+  seen.access.as_owner = "as-owner";
+  CHECK(Diagnose(seen).first().steps.front().command.text().starts_with("as-owner etcd-rescue"));
+  CHECK(HintForDeniedAccess().contains("sudo") == (::geteuid() != 0));
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 // Causes on the node: it keeps etcd from its data, or from its peers.
 #include "rescue/advice/causes/detectors.h"
+#include "rescue/advice/causes/table.h"
 #include "rescue/common/base/step_list.h"
 
 namespace rescue::causes {
@@ -32,6 +33,23 @@ Step GainAccess(const Situation& s) {
               "of the data",
           .command = fmt::format("{} {}", s.access.as_owner, diagnose),
           .action = Action::kDiagnose};
+}
+
+// A hidden holder is usually this member's own etcd in a container, so it takes further evidence.
+Detected LockedFromElsewhere(const Situation& s) {
+  if (!s.process.is_holder_hidden || s.responds()) return {};
+  const auto last_lines = std::span(s.log.lines).last(std::min<std::size_t>(s.log.lines.size(), 3));
+  const bool is_etcd_waiting =
+      s.process.age || !FindInLog(RowOf("data-locked"), last_lines).empty();
+  if (!is_etcd_waiting && s.self.reach != Reach::kDown) return {};
+  return Cause{
+      .summary = s.Failing("") + ": another machine or container has locked its database.",
+      .evidence = "member/snap/db is locked, but not by a process that is visible here",
+      .note = Say("an NFS server releases the locks of a dead client only after some minutes"),
+      .steps = {
+          {.sentence = "find out where else this volume is mounted, and stop the process there",
+           .command = "findmnt -T " + s.commands.directory,
+           .action = Action::kLook}}};
 }
 
 // Returns the problem of one of these kinds that matters most: that of a peer certificate.
@@ -190,7 +208,7 @@ Detected ForceFlagLeft(const Situation& s) {
 }
 
 Detected DataLocked(const Situation& s) {
-  if (s.process.lock_holder.empty()) return {};
+  if (s.process.lock_holder.empty()) return LockedFromElsewhere(s);
   return Cause{.summary = s.Failing("") + ": another process has locked its database.",
                .evidence = s.process.lock_holder + " holds the lock on member/snap/db",
                .note = Say("etcd continues by itself when the process that holds the lock exits"),

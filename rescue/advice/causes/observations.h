@@ -190,8 +190,9 @@ struct Process {
   // Another program that has locked the database: "process 812 (restic)", and its ID.
   std::string lock_holder = {};
   int lock_holder_id = 0;
-  Fact is_connected = {};  // to another member
-  bool commits = false;    // its commit index advanced during the observation, which takes a quorum
+  bool is_holder_hidden = false;  // the lock is held from another container or machine
+  Fact is_connected = {};         // to another member
+  bool commits = false;  // its commit index advanced during the observation, which takes a quorum
   // Set if kubelet should have started etcd by now: for how long nothing has happened.
   std::optional<std::chrono::minutes> overdue = {};
 };
@@ -219,6 +220,7 @@ struct Configuration {
   Steps remove_force_flag;         // set if etcd's next start has --force-new-cluster
   std::string foreign_address;     // one to listen on that this machine does not have
   std::vector<FileFault> faults;
+  std::vector<FileFault> ignored_lines;               // systemd starts etcd despite these
   std::string settings_file;                          // etcd's --config-file, if it has one
   std::map<std::string, std::string> variable_files;  // the file that sets each ETCD_ variable
   bool is_on_docker_volume = false;                   // Access::unmounted is such a volume's device
@@ -271,6 +273,7 @@ struct Commands {
   Steps get_etcdctl;                // if the node has none installed
   Steps renew;                      // the certificates
   Steps rejoin;                     // replaces this member in a cluster that has a leader
+  Steps save_first;                 // copies data that would be deleted with its pod or container
   Steps free_disk;
   Steps free_quota;  // for a cluster that has a leader
 };

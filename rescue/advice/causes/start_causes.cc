@@ -51,12 +51,22 @@ Cause ScriptFailed(const Situation& s) {
     (cause.evidence.empty() ? cause.evidence : cause.details.emplace_back()) =
         "its supervisor reports: " + s.log.supervisor_report;
   }
+  OfferReplacement(s, "if the script fails on this member's data, replace the member", cause);
   return cause;
 }
 
 std::string PlaceOfFault(const FileFault& fault) {
   const std::string file = Printable(fault.file, 200);
   return fault.line == 0 ? file : fmt::format("line {} of {}", fault.line, file);
+}
+
+Detected IgnoredLine(const Situation& s) {
+  if (s.configuration.ignored_lines.empty()) return {};
+  const FileFault& fault = s.configuration.ignored_lines.front();
+  return Cause{.severity = Severity::kWarning,
+               .summary = fmt::format("systemd ignores {}.", PlaceOfFault(fault)),
+               .evidence = Printable(fault.reason, 200),
+               .steps = Say("remove that line, or correct it if its setting should take effect")};
 }
 
 // For an error that only etcd's log shows.
@@ -98,9 +108,13 @@ Cause ConflictingVariable(const Situation& s, const std::string& variable) {
 }  // namespace
 
 Detected ConfigurationInvalid(const Situation& s) {
-  if (!s.HasInvalidConfiguration()) return {};
+  if (!s.HasInvalidConfiguration()) return IgnoredLine(s);
   const std::vector<FileFault>& faults = s.configuration.faults;
-  if (faults.empty()) return RejectedSettings(s);
+  if (faults.empty()) {
+    Cause rejected = RejectedSettings(s);
+    if (const Detected ignored = IgnoredLine(s)) rejected.details = {ignored->summary};
+    return rejected;
+  }
   const auto describe = [](const FileFault& fault) {
     return fmt::format("{}: {}", PlaceOfFault(fault), Printable(fault.reason, 200));
   };
@@ -161,7 +175,7 @@ Detected UnknownFailure(const Situation& s) {
   if (s.responds() || (is_foreign && s.log.foreign_fatal.empty())) return {};
   // The disk has free space again, or there would be an outage already.
   if (s.Logs("disk-full")) return {};
-  return Cause{
+  Cause cause{
       .summary =
           is_foreign
               ? fmt::format("etcd on {} is down, because the program that runs it has exited "
@@ -172,6 +186,9 @@ Detected UnknownFailure(const Situation& s) {
           "its last fatal log line: " + (is_foreign ? s.log.foreign_fatal : s.log.last_fatal),
       .note = IfAlreadyCorrected(s),
       .steps = {ReadLog(s)}};
+  if (!is_foreign)
+    OfferReplacement(s, "if the error concerns its data, replace this member", cause);
+  return cause;
 }
 
 Detected PodNotStarted(const Situation& s) {

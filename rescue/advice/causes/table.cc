@@ -51,7 +51,8 @@ std::vector<Row> MakeRows() {
       {"data-locked",
        DataLocked,
        "Another process has locked the database",
-       "Wait for the process that holds the lock to exit, or kill it.",
+       "Wait for the process that holds the lock to exit, or kill it. On a network volume, it may "
+       "run on another machine.",
        {{"db file is flocked by another process",
          "A second etcd or a backup tool has the database open, and etcd waits for the lock."}}},
       {"disk-full",

@@ -1,1 +1,1 @@
-rescue_library(node DEPENDS lib_base nlohmann_json::nlohmann_json yaml-cpp)
+rescue_library(node DEPENDS lib_inspect nlohmann_json::nlohmann_json yaml-cpp)

@@ -3,6 +3,7 @@
 #include "rescue/advice/node/docker.h"
 #include "rescue/advice/node/etcd_start.h"
 #include "rescue/advice/node/settings_files.h"
+#include "rescue/advice/node/unconfigured.h"
 #include "rescue/common/base/json.h"
 
 namespace rescue::node {
@@ -45,7 +46,12 @@ class Containers {
         Said* const said = Take({root.client, LastName(docker.at("Name").get<std::string>())}, path,
                                 AsPodman(docker, root.path, id));
         if (said == nullptr) return;
-        said->supervision = ReadRestartPolicy(ParentPath(path));
+        const Json settings =
+            ParseJson(files_.Text(ParentPath(path) + "/hostconfig.json").value_or(""))
+                .value_or(Json());
+        said->supervision = ReadRestartPolicy(settings);
+        if (settings.contains("AutoRemove") && settings.at("AutoRemove") == true)
+          NoteRemoval(*said);
         said->user = UserOnDisk(root, said->user);
         AddFaults(root.faults, *said);
       });
@@ -63,13 +69,26 @@ class Containers {
           if (name.empty() || IsKubelets(name)) continue;
           const std::string path = fmt::format("{}/{}/userdata/config.json", folder,
                                                container.at("id").get<std::string>());
-          ReadJson(path, [&](const Json& podman) { Take({"podman", name}, path, podman); });
+          ReadJson(path, [&](const Json& podman) {
+            Said* const said = Take({"podman", name}, path, podman);
+            if (said != nullptr &&
+                TextAt(podman, "/annotations/io.podman.annotations.autoremove") == "TRUE") {
+              NoteRemoval(*said);
+            }
+          });
         }
       });
     }
   }
 
-  std::vector<Said> Finish() { return std::move(found_); }
+  // A script beside an etcd with the same directory is a sidecar.
+  std::vector<Said> Finish() {
+    for (Said& script : scripts_) {
+      if (compat::Contains(found_, script.data_directory, &Said::data_directory)) continue;
+      found_.push_back(std::move(script));
+    }
+    return std::move(found_);
+  }
 
  private:
   // These belong to a static pod.
@@ -141,16 +160,28 @@ class Containers {
             {"mounts", mounts}};
   }
 
-  Supervision ReadRestartPolicy(const std::string& directory) const {
-    const auto settings = ParseJson(files_.Text(directory + "/hostconfig.json").value_or(""));
+  static bool IsInOwnLayer(const Said& said) {
+    return After(said.data_directory, said.manifest->mounts.front().host_path).has_value();
+  }
+
+  // With --rm, a container's own layer and its anonymous volumes are deleted when it exits.
+  static void NoteRemoval(Said& said) {
+    constexpr std::size_t kAnonymousNameLength = 64;
+    const std::string volume = LastName(ContainerVolumeOf(said.data_directory));
+    if (IsInOwnLayer(said) || volume.size() == kAnonymousNameLength) {
+      said.host.ephemeral_storage = "a container that was started with --rm";
+    }
+  }
+
+  static Supervision ReadRestartPolicy(const Json& settings) {
     const Json::json_pointer retries("/RestartPolicy/MaximumRetryCount");
-    if (!settings || !settings->is_object()) return {};
-    const std::string policy = TextAt(*settings, "/RestartPolicy/Name");
+    if (!settings.is_object()) return {};
+    const std::string policy = TextAt(settings, "/RestartPolicy/Name");
     if (policy == "always") return {Fact::Yes(), Fact::Yes()};
     // After a boot, it depends on how the container has ended.
     if (policy == "unless-stopped") return {.restarts = Fact::Yes()};
     if (policy != "on-failure") return {Fact::No(), Fact::No()};
-    const bool is_limited = settings->contains(retries) && settings->at(retries) != 0;
+    const bool is_limited = settings.contains(retries) && settings.at(retries) != 0;
     return {.restarts = is_limited ? Fact::Unknown() : Fact::Yes()};
   }
 
@@ -179,7 +210,10 @@ class Containers {
       command = {"etcd"};
       variables.try_emplace("ETCD_DATA_DIR", "/bitnami/etcd/data");
     }
-    if (!ArgumentsOfEtcd(WithoutShell(command, variables).command)) return nullptr;
+    // Any other script passes its environment on to etcd.
+    const bool is_script = !ArgumentsOfEtcd(WithoutShell(command, variables).command);
+    if (is_script && !variables.contains("ETCD_DATA_DIR")) return nullptr;
+    if (is_script) command = {"etcd"};
     Said said;
     said.path = files_.Find(path).value_or("");
     said.user = UserOf(container);
@@ -202,12 +236,17 @@ class Containers {
     if (etcd.data_dir.empty()) etcd.data_dir = UsualDirectory(etcd);
     FollowMounts(said);
     said.is_started_first = !runs && said.data_directory.starts_with(root);
-    return &found_.emplace_back(std::move(said));
+    // A client may have been given the same variables, but not the volume.
+    if (is_script && IsInOwnLayer(said) && !files_.Find(said.data_directory + "/member")) {
+      return nullptr;
+    }
+    return &(is_script ? scripts_ : found_).emplace_back(std::move(said));
   }
 
   const NodeFiles& files_;
   std::string_view named_;
   std::vector<Said> found_;
+  std::vector<Said> scripts_;  // containers whose command does not show etcd
 };
 
 }  // namespace

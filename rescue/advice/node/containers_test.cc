@@ -2,6 +2,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "rescue/advice/node/etcd_start.h"
+#include "rescue/advice/node/node_commands.h"
 #include "rescue/advice/node/volume_testing.h"
 
 namespace rescue::node {
@@ -105,6 +106,40 @@ TEST_CASE("PodmansRootMayBeMovedByADropIn") {
              R"({"process":{"args":["etcd","--data-dir=/d"],"env":[]},"root":{"path":"/r"},
                  "mounts":[{"destination":"/d","source":"/srv/etcd"}]})");
   CHECK(ReadOnlyContainer(volume).data_directory == "/srv/etcd");
+}
+
+TEST_CASE("AScriptWithEtcdsVariablesAndVolumeStartsEtcd") {
+  const testing::Volume volume;
+  const auto add_script = [&](std::string_view name, std::string_view mounted_at) {
+    volume.Add(fmt::format("var/lib/docker/containers/00{}/config.v2.json", name),
+               fmt::format(R"({{"Name":"/{}","Path":"start.sh","Args":[],
+        "Config":{{"Env":["ETCD_DATA_DIR=/data"]}},
+        "MountPoints":{{"m":{{"Destination":"{}","Name":"v"}}}}}})",
+                           name, mounted_at));
+  };
+  add_script("kolla", "/data");
+  add_script("client", "/other");
+  CHECK(ReadOnlyContainer(volume).data_directory == "/var/lib/docker/volumes/v/_data");
+  AddDockerEtcd(volume, "var/lib/docker");
+  CHECK(ReadOnlyContainer(volume).host.container.value == "store");
+}
+
+TEST_CASE("WithAutoRemoveOnlyANamedVolumeOutlivesTheContainer") {
+  const testing::Volume volume;
+  volume.Add("var/lib/docker/containers/0a/hostconfig.json", R"({"AutoRemove":true})");
+  const auto is_ephemeral = [&](std::string_view name, std::string_view mounted_at) {
+    volume.Add("var/lib/docker/containers/0a/config.v2.json",
+               fmt::format(R"({{"Name":"/store","Path":"etcd","Args":["--data-dir=/data"],
+        "Config":{{"Env":[]}},"MountPoints":{{"m":{{"Name":"{}","Destination":"{}"}}}}}})",
+                           name, mounted_at));
+    return !ReadOnlyContainer(volume).host.ephemeral_storage.empty();
+  };
+  CHECK_FALSE(is_ephemeral("v", "/data"));
+  CHECK(is_ephemeral("v", "/other"));
+  CHECK(is_ephemeral(std::string(64, 'a'), "/data"));
+  Node host = ReadOnlyContainer(volume).host;
+  host.save_first = "copy";
+  CHECK(StopCommand(host).shell == "copy && (docker stop store)");
 }
 
 }  // namespace

@@ -50,6 +50,27 @@ void TakeScan(const FileView& view, ScanResult scan, Inventory& inventory) {
   inventory.scan = std::move(scan);
 }
 
+bool IsOnVolumeOf(const EtcdPod& pod, const DataDirectory& entry) {
+  return entry.layout.data_directory.starts_with(pod.directory + "/");
+}
+
+// Finds the directories of Inventory::lost_pods among the entries.
+void TakeDataOfPods(const FileView& root, Inventory& inventory) {
+  if (inventory.lost_pods.empty()) return;
+  std::vector<EtcdPod> found;
+  for (DataDirectory& entry : inventory.entries) {
+    if (entry.role != Role::kInUse && entry.role != Role::kUnknown) continue;
+    const auto pod = PodOfMember(root, entry.layout.data_directory);
+    if (!pod || !compat::Contains(inventory.lost_pods, *pod)) continue;
+    if (std::exchange(entry.role, Role::kInUse) != Role::kInUse) entry.evidence = Evidence::kPod;
+    found.push_back(*pod);
+  }
+  for (const EtcdPod& pod : found) {
+    std::erase(inventory.lost_pods, pod);
+    std::erase_if(inventory.entries, [&](auto& entry) { return IsOnVolumeOf(pod, entry); });
+  }
+}
+
 }  // namespace
 
 std::vector<std::string> Inventory::PathsWith(Role role) const {
@@ -126,9 +147,18 @@ Inventory TakeInventory(const FileView& root, const LiveClues& clues) {
     if (compat::Contains(inventory.in_use(), path)) continue;
     AddPath(Role::kInUse, Evidence::kProcess, path.substr(1), inventory);
   }
-  if (clues.scan && (clues.always_scans || inventory.in_use().empty())) {
+  if (!clues.scan) return inventory;
+  inventory.lost_pods = FindPodsWithoutData(root);
+  TakeDataOfPods(root, inventory);
+  if (clues.always_scans || inventory.in_use().empty() || !inventory.lost_pods.empty()) {
     TakeScan(root, clues.scan(), inventory);
+    TakeDataOfPods(root, inventory);
   }
+  // The emptyDir of such a pod gets a diagnosis of its own.
+  std::erase_if(inventory.lost_pods, [&](const EtcdPod& pod) {
+    return std::ranges::any_of(inventory.entries,
+                               [&](auto& entry) { return IsOnVolumeOf(pod, entry); });
+  });
   return inventory;
 }
 

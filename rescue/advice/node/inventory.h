@@ -54,6 +54,7 @@ struct Inventory {
   // Files that may name a directory which is missing from `entries`.
   std::vector<ConfigurationFault> faults;
   ScanResult scan;
+  std::vector<EtcdPod> lost_pods;  // their etcd is not running, and their data was not found
 
   std::vector<std::string> in_use() const { return PathsWith(Role::kInUse); }
   std::vector<std::string> PathsWith(Role role) const;
@@ -78,7 +79,7 @@ struct LiveClues {
   std::span<const Running> running = {};
   // The directories that programs with a built-in etcd have locked.
   std::vector<std::string> locked = {};
-  // Called if no directory is in use, or with `always_scans`. May be empty.
+  // Called if no directory is in use, if a pod's data is missing, or with `always_scans`. May be empty.
   std::function<ScanResult()> scan = {};
   bool always_scans = false;
 };

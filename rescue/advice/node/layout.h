@@ -26,6 +26,8 @@ struct ConfigurationFault {
   std::string file;  // as the operator sees it
   int line = 0;      // 0 if unknown
   std::string reason;
+  bool is_ignored = false;     // systemd skips the line, and starts etcd without it
+  bool may_name_data = false;  // etcd may then use another directory
 
   bool operator==(const ConfigurationFault&) const = default;
 };

@@ -8,29 +8,6 @@ namespace {
 
 constexpr std::string_view kPodVolumes = "/kubelet/pods/";  // where kubelet mounts a pod's volumes
 
-// A part of a view as a whole one: a node's volume that is mounted on this machine.
-class Below final : public FileView {
- public:
-  Below(const FileView& view, std::string_view top) : view_(view), top_(top) {}
-
-  Result<std::unique_ptr<ReadableFile>> Open(std::string_view path) const override {
-    return view_.Open(JoinPath(top_, path));
-  }
-  Result<FileStatus> Stat(std::string_view path) const override {
-    return view_.Stat(JoinPath(top_, path));
-  }
-  Result<std::vector<DirectoryEntry>> List(std::string_view path) const override {
-    return view_.List(JoinPath(top_, path));
-  }
-  std::uint64_t StorageOf(std::string_view path) const override {
-    return view_.StorageOf(JoinPath(top_, path));
-  }
-
- private:
-  const FileView& view_;
-  std::string top_;
-};
-
 // Of a data directory on another node's volume, mounted here: what that node's files say. None of
 // this machine's etcds matters there.
 std::optional<Layout> LayoutOnMounted(const FileView& root, const std::string& path) {
@@ -105,11 +82,22 @@ Layout LayoutOnMachine(const FileView& root, std::string_view data_directory,
   }
   layout.host.has_other_etcds = !layout.others.empty();
   layout.pod = PodOfDirectory(root, path);
+  const auto runs = std::ranges::find(running, path, &Running::data_directory);
+  if (auto pod = layout.pod || layout.etcd ? std::nullopt : PodOfMember(root, path)) {
+    layout = Layout();
+    layout.data_directory = path;
+    if (runs == running.end()) {
+      layout.unread.push_back(
+          fmt::format("this is the member of pod {}/{}; check that this directory is the pod's "
+                      "hostPath volume, and not a copy",
+                      Printable(pod->name_space), Printable(pod->name)));
+    }
+    layout.pod = std::move(pod);
+  }
   if (layout.pod) {
     if (layout.host.kind->data_directory.empty()) layout.host.kind = &KindOf("statefulset-volume");
     TakePod(layout.host, *layout.pod, path);
   }
-  const auto runs = std::ranges::find(running, path, &Running::data_directory);
   if (runs == running.end() && layout.host.kind->data_directory.empty() &&
       layout.covered_by.empty()) {
     if (auto mounted = LayoutOnMounted(root, path)) return *std::move(mounted);
@@ -139,7 +127,8 @@ Layout LayoutOnMachine(const FileView& root, std::string_view data_directory,
     // An etcd on another port, or in a pod or container of its own, runs beside this one and not in its place.
     const auto rival = std::ranges::find_if(running, [&](const Running& other) {
       return (!layout.etcd || PeerPortOf(other.manifest) == PeerPortOf(*layout.etcd)) &&
-             !PodOfDirectory(root, other.data_directory);
+             !PodOfDirectory(root, other.data_directory) &&
+             !PodOfMember(root, other.data_directory);
     });
     if (rival != running.end()) layout.instead = rival->data_directory;
   }

@@ -89,6 +89,11 @@ struct Node {
   // volume, so etcd is stopped and started through kubelet.
   std::optional<Kubelet> kubelet = {};
 
+  // Set if the data is deleted with etcd's pod or container: "an emptyDir volume".
+  std::string ephemeral_storage = {};
+  // The command that copies such data elsewhere; empty once a current copy exists.
+  std::string save_first = {};
+
   NodeField home = {};      // KindLayout::home
   NodeField settings = {};  // the distribution's main file of settings
   NodeField data_directory = {};

@@ -170,6 +170,14 @@ NodeCommand StopOnWorker(const Node& node, const Kubelet& kubelet) {
                       ShellWord(group))};
 }
 
+NodeCommand StopWithoutSaving(const Node& node) {
+  if (node.kubelet) return StopOnWorker(node, *node.kubelet);
+  if (node.unused_volume.is_known()) return {};
+  // After a reboot during the outage, kubelet does not stop a pod whose manifest is gone.
+  if (node.lacks_manifest()) return {node.process == 0 ? "" : fmt::format("kill {}", node.process)};
+  return CommandFor(node, node.kind->procedures.stop);
+}
+
 // Returns the ordinal of the pod that has this member's volume, or an empty string.
 std::string OrdinalOf(const Node& node, std::string_view member_name) {
   const std::string set = node.stateful_set.is_known() ? node.stateful_set.value : "";
@@ -221,11 +229,11 @@ Steps StepsFor(const Node& node, const Steps& templates, const Words& member) {
 }
 
 NodeCommand StopCommand(const Node& node) {
-  if (node.kubelet) return StopOnWorker(node, *node.kubelet);
-  if (node.unused_volume.is_known()) return {};
-  // After a reboot during the outage, kubelet does not stop a pod whose manifest is gone.
-  if (node.lacks_manifest()) return {node.process == 0 ? "" : fmt::format("kill {}", node.process)};
-  return CommandFor(node, node.kind->procedures.stop);
+  NodeCommand stop = StopWithoutSaving(node);
+  if (!stop.empty() && !node.save_first.empty()) {
+    stop.shell = fmt::format("{} && ({})", node.save_first, stop.shell);
+  }
+  return stop;
 }
 
 std::string HowToSeeStop(const Node& node) {

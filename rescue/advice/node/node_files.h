@@ -94,4 +94,27 @@ inline std::vector<DirectoryEntry> EntriesOf(const FileView& view, std::string_v
 // True when the directory holds member/; a link out of the view does not count.
 bool HoldsMember(const FileView& view, std::string_view path);
 
+// Shows a directory of a view as a view of its own.
+class Below final : public FileView {
+ public:
+  Below(const FileView& view, std::string_view top) : view_(view), top_(top) {}
+
+  Result<std::unique_ptr<ReadableFile>> Open(std::string_view path) const override {
+    return view_.Open(JoinPath(top_, path));
+  }
+  Result<FileStatus> Stat(std::string_view path) const override {
+    return view_.Stat(JoinPath(top_, path));
+  }
+  Result<std::vector<DirectoryEntry>> List(std::string_view path) const override {
+    return view_.List(JoinPath(top_, path));
+  }
+  std::uint64_t StorageOf(std::string_view path) const override {
+    return view_.StorageOf(JoinPath(top_, path));
+  }
+
+ private:
+  const FileView& view_;
+  std::string top_;
+};
+
 }  // namespace rescue::node

@@ -4,6 +4,8 @@
 
 #include "rescue/advice/node/flags.h"
 #include "rescue/advice/node/node_files.h"
+#include "rescue/advice/node/unconfigured.h"
+#include "rescue/etcd/inspect/identity.h"
 
 namespace rescue::node {
 namespace {
@@ -192,7 +194,10 @@ LoggedStart ParseLoggedStart(std::string_view log) {
       .data_dir = LoggedValue(log, kStart, R"("data-dir":")"),
       .name = LoggedValue(log, kStart, R"("name":")"),
       .peer_urls = SplitList(LoggedValue(log, kStart, R"("initial-advertise-peer-urls":[")"))};
+  constexpr std::string_view kMemberId = R"("local-member-id":")";
+  start.member_id = LoggedValue(log, kMemberId, kMemberId);
   // etcd 3.4
+  if (start.name.empty()) start.name = LoggedValue(log, "embed: name = ", "= ");
   if (start.data_dir.empty()) start.data_dir = LoggedValue(log, "data dir = ", "= ");
   if (start.data_dir.empty() && log.contains("Welcome to the Bitnami etcd container") &&
       log.contains("Initializing etcd")) {
@@ -200,6 +205,29 @@ LoggedStart ParseLoggedStart(std::string_view log) {
   }
   if (!start.data_dir.empty()) start.data_dir = NormalPath(start.data_dir);
   return start;
+}
+
+// The UID of a static pod is a hash of its manifest.
+bool IsStatic(const EtcdPod& pod) {
+  const bool is_of_control_plane =
+      pod.name_space == "kube-system" || pod.name_space == "openshift-etcd";
+  const bool has_ordinal =
+      pod.name.find_first_not_of("0123456789", pod.name.find('-') + 1) == std::string::npos;
+  return !pod.uid.contains('-') ||
+         (is_of_control_plane && pod.name.starts_with("etcd-") && !has_ordinal);
+}
+
+// Returns the member that the data belongs to, as far as that can be read.
+raftlog::Member ReadOwnMember(const FileView& data) {
+  const auto ids = raftlog::ReadMetadata(data, etcd::kLogDirectory);
+  if (const auto backend = etcd::ReadBackend(data, etcd::kBackendPath); ids && backend) {
+    const auto own = std::ranges::find(backend->members, ids->node_id, &raftlog::Member::id);
+    if (own != backend->members.end()) return *own;
+  }
+  const auto findings =
+      etcd::Inspect(data, {.check_backend = false, .progress = {}, .recover = false});
+  const auto identity = findings ? etcd::Identify(*findings, "") : Fail(findings.error());
+  return identity ? identity->self : raftlog::Member();
 }
 
 }  // namespace
@@ -254,6 +282,39 @@ std::optional<EtcdPod> PodOfDirectory(const FileView& root, std::string_view dat
     if (is_below(found.pod.directory) ||
         (found.mentions_etcd && std::ranges::any_of(VolumesOf(root, found), is_below))) {
       return found.pod;
+    }
+  }
+  return std::nullopt;
+}
+
+std::vector<EtcdPod> FindPodsWithoutData(const FileView& root) {
+  std::vector<EtcdPod> pods;
+  for (const FoundPod& found : ListPods(root)) {
+    const auto may_have_data = [&](const std::string& volume) {
+      return !volume.contains("/kubernetes.io~empty-dir/") || FindDataIn(root, volume);
+    };
+    if (found.mentions_etcd && !IsStatic(found.pod) &&
+        std::ranges::none_of(VolumesOf(root, found), may_have_data) &&
+        !ReadLoggedStart(root, found.pod).data_dir.empty()) {
+      pods.push_back(found.pod);
+    }
+  }
+  return pods;
+}
+
+// On a corrupt database, etcd exits before it logs its ID.
+std::optional<EtcdPod> PodOfMember(const FileView& root, const std::string& data_directory) {
+  const std::vector<EtcdPod> pods = FindPodsWithoutData(root);
+  if (pods.empty() || JudgeUnconfigured(data_directory).role == Role::kSetAside)
+    return std::nullopt;
+  const raftlog::Member own = ReadOwnMember(Below(root, data_directory));
+  for (const EtcdPod& pod : pods) {
+    const LoggedStart logged = ReadLoggedStart(root, pod);
+    const bool has_url =
+        logged.peer_urls.empty() || compat::Contains(own.peer_urls, logged.peer_urls.front());
+    if (logged.member_id == raftlog::FormatMemberId(own.id) ||
+        (!own.name.empty() && own.name == logged.name && has_url)) {
+      return pod;
     }
   }
   return std::nullopt;

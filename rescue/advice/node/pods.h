@@ -35,11 +35,19 @@ struct LoggedStart {
   std::string data_dir;  // inside the container
   std::string name;
   std::vector<std::string> peer_urls;
+  std::string member_id = {};  // in hexadecimal
 };
 LoggedStart ReadLoggedStart(const FileView& root, const EtcdPod& pod);
 
 // Returns the pod whose volume has this directory.
 std::optional<EtcdPod> PodOfDirectory(const FileView& root, std::string_view data_directory);
+
+// Returns the pods that have started an etcd, but have no data on the volumes that kubelet shows.
+// A hostPath volume is not among those. Static pods are left out, because their manifests tell more.
+std::vector<EtcdPod> FindPodsWithoutData(const FileView& root);
+
+// Returns the one among them whose log names the member in this directory.
+std::optional<EtcdPod> PodOfMember(const FileView& root, const std::string& data_directory);
 
 // Whether Kubernetes accepts this as the name of a namespace.
 bool IsDnsLabel(std::string_view text);

@@ -66,8 +66,8 @@ class Reader {
   void TakeFile(const std::string& path, bool is_drop_in) {
     const auto text = ReadSettingsText(files_, path, unit_.faults);
     for (const UnitLine& line : SplitUnit(text.value_or(""))) {
-      std::string reason = FindFaultInUnit(line, is_drop_in);
-      if (TakeLine(line.text) == "ExecStart") {
+      const auto fault = FindFaultInUnit(ShownPath(files_, path), line, is_drop_in);
+      if (TakeLine(line.text) == "ExecStart" && !(fault && fault->is_ignored)) {
         const bool had_command = std::exchange(has_command_, !start_.empty());
         if (!had_command || !has_command_) {
           second_command_.reset();
@@ -76,8 +76,7 @@ class Reader {
                              "a second ExecStart= needs an empty ExecStart= line before it"};
         }
       }
-      if (reason.empty()) continue;
-      unit_.faults.push_back({ShownPath(files_, path), line.number, std::move(reason)});
+      if (fault) unit_.faults.push_back(*fault);
     }
   }
 
@@ -131,8 +130,8 @@ class Reader {
       std::vector<ConfigurationFault> ignored;
       const std::string text =
           ReadSettingsText(files_, file, is_skipped ? ignored : unit_.faults).value_or("");
-      if (const auto fault = FindFaultInVariables(text)) {
-        unit_.faults.push_back({ShownPath(files_, file), fault->line, fault->reason});
+      if (const auto fault = FindFaultInVariables(ShownPath(files_, file), text)) {
+        unit_.faults.push_back(*fault);
       }
       for (auto& [variable, value] : ReadVariableLines(text)) {
         unit_.environment[variable] = value;

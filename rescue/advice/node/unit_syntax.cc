@@ -24,6 +24,13 @@ bool HasUnclosedQuote(std::string_view text) {
   return quote != '\0';
 }
 
+// Without a data directory, etcd derives one from its name.
+bool MayNameData(std::string_view line) {
+  const std::string lower = LowerCase(std::string(line));
+  return std::ranges::any_of(std::array{"dir", "name", "config", "environmentfile"},
+                             [&](const char* word) { return lower.contains(word); });
+}
+
 }  // namespace
 
 std::vector<UnitLine> SplitUnit(std::string_view text) {
@@ -55,29 +62,38 @@ std::vector<UnitLine> SplitUnit(std::string_view text) {
   return lines;
 }
 
-std::string FindFaultInUnit(const UnitLine& line, bool is_drop_in) {
+std::optional<ConfigurationFault> FindFaultInUnit(const std::string& file, const UnitLine& line,
+                                                  bool is_drop_in) {
+  const auto fault = [&](std::string_view reason, bool is_ignored = true) {
+    return ConfigurationFault{file, line.number, std::string(reason), is_ignored,
+                              MayNameData(line.text)};
+  };
   if (line.text.starts_with("--")) {
-    return "systemd ignores this flag, because the line before it does not end with a backslash";
+    return fault(
+        "systemd ignores this flag, because the line before it does not end with a backslash");
   }
   const std::string_view key = Trimmed(std::string_view(line.text).substr(0, line.text.find('=')));
   if (key != "ExecStart" && key != "Environment" && key != "EnvironmentFile") return {};
   if (is_drop_in && line.section != "[Service]") {
-    return fmt::format("systemd ignores {}= outside the section [Service]", key);
+    return fault(fmt::format("systemd ignores {}= outside the section [Service]", key));
   }
-  return std::string(key != "EnvironmentFile" && HasUnclosedQuote(line.text) ? kUnclosedQuote : "");
+  if (key == "EnvironmentFile" || !HasUnclosedQuote(line.text)) return {};
+  return fault(kUnclosedQuote, /*is_ignored=*/key == "Environment");
 }
 
-std::optional<LineFault> FindFaultInVariables(std::string_view text) {
+std::optional<ConfigurationFault> FindFaultInVariables(const std::string& file,
+                                                       std::string_view text) {
   for (std::size_t begin = 0; begin < text.size();) {
     std::size_t end = std::min(text.find('\n', begin), text.size());
     const std::string_view line = Trimmed(text.substr(begin, end - begin));
-    const auto fault = [&](std::string_view reason) {
-      return LineFault{static_cast<int>(LineAt(text, begin)), std::string(reason)};
+    const auto fault = [&](std::string_view reason, bool is_ignored = false) {
+      return ConfigurationFault{file, static_cast<int>(LineAt(text, begin)), std::string(reason),
+                                is_ignored, MayNameData(line)};
     };
     const std::size_t equals = line.find('=');
     const bool is_comment = line.starts_with('#') || line.starts_with(';');
     if (line.starts_with("ETCD_") && equals == std::string_view::npos) {
-      return fault("expected NAME=VALUE");
+      return fault("expected NAME=VALUE", /*is_ignored=*/true);
     }
     const std::string_view value =
         is_comment || equals == std::string_view::npos ? "" : Trimmed(line.substr(equals + 1));

@@ -2,6 +2,7 @@
 // from starting or from getting its settings. Private to this library.
 #pragma once
 
+#include "rescue/advice/node/layout.h"
 #include "rescue/advice/node/manifest.h"
 
 namespace rescue::node {
@@ -15,10 +16,12 @@ struct UnitLine {
 // Leaves out comments, empty lines and section headers.
 std::vector<UnitLine> SplitUnit(std::string_view text);
 
-// Returns the reason, or an empty string. It never quotes a value, which may be a secret.
-std::string FindFaultInUnit(const UnitLine& line, bool is_drop_in);
+// The reason never quotes a value, which may be a secret. `file` is for the operator.
+std::optional<ConfigurationFault> FindFaultInUnit(const std::string& file, const UnitLine& line,
+                                                  bool is_drop_in);
 
 // The same for an environment file.
-std::optional<LineFault> FindFaultInVariables(std::string_view text);
+std::optional<ConfigurationFault> FindFaultInVariables(const std::string& file,
+                                                       std::string_view text);
 
 }  // namespace rescue::node

@@ -152,6 +152,10 @@ Steps BringBack(const Member& survivor, std::vector<Member> others, const node::
   Steps steps =
       node::StepsFor(host, is_unnamed ? ForUnnamedMember(templates, words) : templates, words);
 
+  if (!host.ephemeral_storage.empty() && !steps.empty()) {
+    steps.insert(steps.begin(), {.sentence = "first save a snapshot: a change that replaces the "
+                                             "survivor's pod or container deletes its data"});
+  }
   std::vector<std::string> members;
   for (const Member& member : others) {
     members.push_back(NameOf(member));

@@ -50,6 +50,8 @@ inline constexpr Acceptable kAcceptable[] = {
      "members that are still running shut down, and writes that only they acknowledged are lost"},
     {"certificates-ended",
      "members that are running but cannot connect to this member are removed"},
+    {"ephemeral-data",
+     "the data is deleted with its pod or container, and only your own copy remains"},
     {"corrupt-sector",
      "sectors that fail their integrity check are overwritten, and undo does not restore them"},
 };

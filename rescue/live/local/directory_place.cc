@@ -8,6 +8,7 @@
 #include <thread>
 
 #include "rescue/advice/node/node_commands.h"
+#include "rescue/common/base/step_list.h"
 #include "rescue/common/base/whole_file.h"
 #include "rescue/etcd/inspect/diagnosis.h"
 #include "rescue/etcd/raftlog/log.h"
@@ -18,6 +19,7 @@
 #include "rescue/live/local/restart_watch.h"
 #include "rescue/live/local/running_etcds.h"
 #include "rescue/repair/datadir/changing_files.h"
+#include "rescue/repair/datadir/ephemeral_data.h"
 #include "rescue/repair/report/answer.h"
 
 namespace rescue::live {
@@ -174,6 +176,7 @@ class Directory final : public session::Place {
   Status TakeOver(const etcd::Plan* plan);
   Status RefuseToKill(const etcd::Plan* plan) const;
   Status RefuseTooLate() const;
+  Status RefuseToEndUnsaved() const;
   Status StopWaitingEtcd(const etcd::Plan* plan);
   void Unlock() {
     lock_ = {};
@@ -201,8 +204,9 @@ Status Directory::OpenToRead() {
   if (locked || locked.error().code != "in-use") return locked;
   const LocalEtcd::State state = local_->Look();
   if (!ReadsWithoutLock(request, state)) return locked;
-  facts_.running = state == LocalEtcd::State::kHidden ? "a process in another PID namespace"
-                                                      : local_->process().name();
+  facts_.running = state == LocalEtcd::State::kHidden
+                       ? "a process in another container or on another machine"
+                       : local_->process().name();
   return {};
 }
 
@@ -230,7 +234,7 @@ Status Directory::Lock() {
       return done;
     }
     RETURN_IF_ERROR(CheckNotCancelled(context_));
-    if (local_->process().id() == 0) {
+    if (local_->process().id() == 0 || local_->IsHolderHidden()) {
       if (waited > kToFindHolder && !local_->has_crashed()) return done;
       std::this_thread::sleep_for(kBetweenTries);
     } else if (WorksBesideEtcd(request, target_)) {
@@ -238,7 +242,7 @@ Status Directory::Lock() {
       if (!runs) continue;
       facts_.running = local_->process().name();
       restarts_ = WouldBeRestarted(target_, local_->process().id());
-      return {};
+      return RefuseToEndUnsaved();
     } else if (!local_->WaitForCrash()) {
       return done;
     }
@@ -282,6 +286,18 @@ Status Directory::RefuseTooLate() const {
                           report::Name(command)),
               fmt::format("run `{}` to see the remaining steps; the recovery stays in effect",
                           RescueCommand("next", target_.argument, target_.options).text()));
+}
+
+Status Directory::RefuseToEndUnsaved() const {
+  const Request& request = context_.request;
+  if (!WritesData(request.command) ||
+      request.change.options.accepted.contains(datadir::kEphemeralData)) {
+    return {};
+  }
+  Status saved = datadir::RefuseUnsavedData(target_);
+  if (!saved)
+    saved.error().hint += Offer("[. If your copy is elsewhere, add <--accept> ephemeral-data]");
+  return saved;
 }
 
 Status Directory::RefuseToKill(const etcd::Plan* plan) const {
@@ -358,10 +374,14 @@ Status Directory::Close(Status done, const etcd::Plan* plan, report::Closed& res
   Unlock();
   if (restarts_.is_no() || (restarts_.is_unknown() && !WaitForSuccessor(target_))) {
     result.leads = false;
-    return done;
+    if (restarts_.is_no() && !target_.places.host.ephemeral_storage.empty()) {
+      (void)WaitForSuccessor(target_);  // The runtime needs a moment to delete the data.
+    }
+    return datadir::CheckDataRemains(target_);
   }
   return context_.Do(session::Stage::kStart, [&]() -> Result<std::string> {
     result.leads = WaitUntilItLeads(target_, term, earlier);
+    RETURN_IF_ERROR(datadir::CheckDataRemains(target_));
     result.started_at = std::time(nullptr);
     return std::string(*result.leads ? "etcd has restarted and is the leader"
                                      : "etcd has not restarted yet");

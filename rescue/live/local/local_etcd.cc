@@ -137,6 +137,11 @@ Fact LocalEtcd::IsRunning() const {
   return datadir::IsLocked(target_.places, database_);
 }
 
+bool LocalEtcd::IsHolderHidden() const {
+  return (state_ == State::kHidden || state_ == State::kStarting) &&
+         datadir::IsLocked(target_.places, database_).is_yes() && FindHolder() == 0;
+}
+
 Status LocalEtcd::RefuseStarting() const {
   if (has_crashed_) return {};
   const std::vector<host::Process> started = FindStarted(Use::kPossible);

@@ -39,6 +39,8 @@ class LocalEtcd {
   const host::Process& process() const { return process_; }
   // Whether etcd has the lock and may be writing, as far as Look can tell.
   Fact IsRunning() const;
+  // Whether the database is locked, although Look has seen no holder.
+  bool IsHolderHidden() const;
 
   // Waits for the process to exit, as an etcd in a crash loop does soon after each start. Returns
   // false once it has been running for ten seconds, and at once for any other program.

@@ -31,6 +31,7 @@ LocalProcess FindProcess(const datadir::Target& target) {
     return {.observed = {.lock_holder = found.name(), .lock_holder_id = found.id()}};
   }
   process.id = found.id();
+  process.observed.is_holder_hidden = local.IsHolderHidden();
   process.observed.is_running = found.id() != 0 || local.IsRunning().is_yes();
   if (age) process.observed.age = std::chrono::duration_cast<std::chrono::seconds>(*age);
   return process;

@@ -35,6 +35,14 @@ class TlsServer {
     REQUIRE(::X509_sign(certificate, key_.get(), ::EVP_sha256()) > 0);
   }
 
+  // Adds an extension, and lets `issuer` sign the certificate. All of them have the same subject.
+  void Reissue(const TlsServer& issuer, int extension_id, const char* value) {
+    const std::shared_ptr<X509_EXTENSION> extension(
+        ::X509V3_EXT_conf_nid(nullptr, nullptr, extension_id, value), ::X509_EXTENSION_free);
+    REQUIRE(::X509_add_ext(certificate_.get(), extension.get(), -1) == 1);
+    REQUIRE(::X509_sign(certificate_.get(), issuer.key_.get(), ::EVP_sha256()) > 0);
+  }
+
   // Returns the PEM text that a client has to trust.
   std::string Ca() const {
     const std::shared_ptr<BIO> text(::BIO_new(::BIO_s_mem()), ::BIO_free);

@@ -5,9 +5,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <thread>
+
 #include "rescue/advice/node/node_commands.h"
 #include "rescue/common/base/text_encoding.h"
 #include "rescue/common/base/whole_file.h"
+#include "rescue/live/cluster/peer_probe.h"
 #include "rescue/live/local/local_etcd.h"
 #include "rescue/live/network/network.h"
 
@@ -49,6 +52,25 @@ Status StopEtcd(const datadir::Target& target, const std::string& database,
                                            "another container, restart that container"
                                          : can_stop.error().message));
   }
+}
+
+Status RefuseLockFromElsewhere(const datadir::Target& target,
+                               const std::vector<std::string>& peer_urls) {
+  // An etcd that is just starting or exiting looks the same for a moment.
+  constexpr int kLooks = 6;
+  live::LocalEtcd local(target);
+  for (int look = 0; look < kLooks; ++look) {
+    if (look > 0) std::this_thread::sleep_for(std::chrono::milliseconds(500));
+    (void)local.Look();
+    if (!local.IsHolderHidden()) return {};
+    if (local.process().id() != 0) continue;  // This member's etcd waits for the lock.
+    const auto own = live::ProbePeers(target, {}, {{0, "", peer_urls, {}}});
+    if (own.front().contact != live::Contact::kRefused) return {};
+  }
+  return Fail(
+      ErrorKind::kRefused, "in-use",
+      "rejoin: a process on another machine or in another container has locked the database",
+      "find out where else this volume is mounted, and stop that process there");
 }
 
 std::string SystemdUnitOf(const datadir::Target& target) {

@@ -33,4 +33,9 @@ Status MoveManifestAcross(FileSystem& source, const std::string& from, FileSyste
 // Returns what the operator can do to start etcd.
 Step HowToStart(const datadir::Target& target);
 
+// Error kRefused "in-use" if an invisible process keeps the database locked, and is not this
+// member's etcd, which would exit after its removal.
+Status RefuseLockFromElsewhere(const datadir::Target& target,
+                               const std::vector<std::string>& peer_urls);
+
 }  // namespace rescue::rejoin

@@ -8,6 +8,7 @@
 #include "rescue/live/rejoin/local_etcd.h"
 #include "rescue/live/rejoin/member_files.h"
 #include "rescue/live/rejoin/new_member.h"
+#include "rescue/repair/datadir/ephemeral_data.h"
 
 namespace rescue::rejoin {
 namespace {
@@ -196,6 +197,11 @@ Status Rejoin::CheckBeforeFirstChange(Plan& plan, const Progress& progress) {
   if (!machine_.target.data) return {};
   RETURN_IF_ERROR(live::LocalEtcd(machine_.target, etcd::kBackendPath, KnownPeerUrls(plan))
                       .RefuseForeignHolder());
+  RETURN_IF_ERROR(RefuseLockFromElsewhere(machine_.target, KnownPeerUrls(plan)));
+  // Without a loss, the cluster is the copy.
+  if (plan.loss.needs_consent() && machine_.local.is_running) {
+    RETURN_IF_ERROR(datadir::RefuseUnsavedData(machine_.target));
+  }
   // The files of a member that follows the leader change all the time, by the cluster's writes.
   if (plan.was_serving && !consent_.was_prompted) return {};
   return CompareAgain(plan, membership, /*even_if_unchanged=*/consent_.was_prompted);

@@ -417,6 +417,8 @@ int Conversation::SayPlanThatNeedsConsent(const Error& refusal) {
 // Returns a command to paste after a refusal, or one for each name.
 std::vector<report::AnswerLine> Conversation::WhatNext(const Error& error) {
   const bool plans = command_ == session::Command::kPlan;
+  // The hint has the next step, and deleted data cannot be undone.
+  if (error.code == "ephemeral-data") return {};
   if (error.code == "unfinished-journal" || outcome_.applied)
     return {{"next", words_.next.undo, true}};
   if (command_ == session::Command::kUndo && error.code == "changed-since" &&

@@ -73,7 +73,7 @@ struct DiagnoseCommand {
       if (places.json) return out.Document(JsonText(JsonOf(all)));
       for (const DiagnosedCluster& cluster : all) {
         if (&cluster != &all.front()) out.Line("");
-        if (all.size() > 1) out.Line(DirectoriesLine(cluster.local));
+        if (all.size() > 1 && !cluster.local.empty()) out.Line(DirectoriesLine(cluster.local));
         out.Lines(LinesOf(typed, cluster, /*has_others=*/all.size() > 1));
       }
     });
@@ -122,7 +122,11 @@ struct DiagnoseCommand {
     for (node::LocalCluster& local : WithPodsApart(node::FindClusters(search->All()))) {
       all.push_back(DiagnoseCluster(std::move(local), DiagnoserFor(typed)));
     }
-    if (all.empty()) return {{.members = {DiagnoserFor(typed)("")}}};
+    if (all.empty()) all.push_back({.members = {DiagnoserFor(typed)("")}});
+    for (const node::EtcdPod& pod : search->lost_pods) {
+      all.emplace_back().members.emplace_back().outcome.diagnosis =
+          causes::DiagnoseLostPod(pod.name_space, pod.name);
+    }
     std::ranges::stable_sort(all, IsWorse, [](const DiagnosedCluster& cluster) -> const auto& {
       return cluster.members.front();
     });

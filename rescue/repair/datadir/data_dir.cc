@@ -20,6 +20,7 @@
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/raftlog/log.h"
 #include "rescue/etcd/raftlog/snap.h"
+#include "rescue/repair/datadir/ephemeral_data.h"
 #include "rescue/repair/datadir/interrupted_apply.h"
 #include "rescue/repair/datadir/node_for_data.h"
 #include "rescue/repair/datadir/wal_dir.h"
@@ -339,6 +340,8 @@ Result<Target> OpenDirectory(const std::string& data_directory,
                    FindLogOnMachine(*files, directory.string(), node.layout, log_directory));
   SetPlaces(target, std::move(files), std::move(log));
   target.places.host = NodeOnMachine(node.layout, NodeForData(node.layout, *target.data));
+  target.name = data_directory;
+  NoteEphemeralData(target, node);
   if (!node.layout.host.kind->data_directory.empty() || node.layout.etcd ||
       !node.layout.covered_by.empty() || !node.layout.instead.empty() || node.layout.user ||
       !node.layout.faults.empty()) {
@@ -349,7 +352,6 @@ Result<Target> OpenDirectory(const std::string& data_directory,
       PlaceOnMachine(journal_directory.empty() ? directory.string() + std::string(kJournalSuffix)
                                                : journal_directory));
   RETURN_IF_ERROR(RefuseJournalInside(target));
-  target.name = data_directory;
   target.argument = ShellWord(data_directory);
   if (!log_directory.empty()) {
     target.options.push_back({"--wal-dir", log_directory});
@@ -423,13 +425,20 @@ bool StartsPod(const Target& target) {
 namespace {
 
 // Returns the part of a hint that puts the directory `named` in the place of `used`. It is empty
-// if a rename cannot do that.
+// if a rename cannot do that, or if etcd runs on `used`, or has another cluster's data there.
 std::string HowToExchange(const node::Layout& layout, const std::string& used) {
   const std::string named = "/" + layout.data_directory;
   const std::string stop = layout.is_mounted ? "" : node::StopCommand(layout.host).shell;
   struct stat parent{};
   struct stat status{};
   const bool exists = ::lstat(used.c_str(), &status) == 0;
+  if (const auto in_use = RealFileSystem::OpenRoot(used)) {
+    const auto theirs = raftlog::ReadMetadata(**in_use, etcd::kLogDirectory);
+    const auto ours = raftlog::ReadMetadata(*MachineFiles(),
+                                            JoinPath(layout.data_directory, etcd::kLogDirectory));
+    if (theirs && (!ours || ours->cluster_id != theirs->cluster_id)) return {};
+    if (!IsLocked({in_use->get(), nullptr, {}, {}}).is_no()) return {};
+  }
   if (ParentPath(named) != ParentPath(used) || ::stat(ParentPath(used).c_str(), &parent) != 0 ||
       (exists && (!S_ISDIR(status.st_mode) || status.st_dev != parent.st_dev))) {
     return {};
@@ -566,7 +575,7 @@ Status RefuseUnfinished(const Target& target, std::optional<etcd::Plan>* finish)
   for (const auto& [path, way] : kLeftBehind) {
     ASSIGN_OR_RETURN(const bool there, Exists(*target.data, path));
     // etcd's own file of that name is harmless.
-    if (!there || (path == edit::kStartBlocker && !target.data->List(path))) continue;
+    if (!there || (path == edit::kStartBlocker && !edit::IsStartBlocked(*target.data))) continue;
     const Prose hint =
         Offer("[run undo with the same <--journal> as the interrupted restore]; {}", way);
     return WithSteps(

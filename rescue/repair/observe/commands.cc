@@ -7,6 +7,7 @@
 #include "rescue/advice/procedures/steps.h"
 #include "rescue/common/base/linked_files.h"
 #include "rescue/common/base/step_list.h"
+#include "rescue/repair/datadir/ephemeral_data.h"
 #include "rescue/repair/datadir/full_disk.h"
 
 namespace rescue::observe {
@@ -68,9 +69,11 @@ void AddStartAndStop(const datadir::Target& target, const node::Node& host,
       });
   if (host.supervisor() == node::Supervisor::kStatefulSet && may_have_running_members &&
       !target.is_copy()) {
-    commands.start = {{.sentence = "wait for kubelet to restart this member's pod, or delete the "
-                                   "pod to skip the back-off",
-                       .action = Action::kWait}};
+    commands.start = {
+        {.sentence = fmt::format(
+             "wait for kubelet to restart this member's pod{}",
+             host.ephemeral_storage.empty() ? ", or delete the pod to skip the back-off" : ""),
+         .action = Action::kWait}};
     if (compat::Contains(observed.others, causes::Reach::kHasLeader, &causes::MemberState::reach)) {
       commands.stop = causes::Say("keep etcd from running in this member's pod", Action::kStop);
     }
@@ -99,9 +102,12 @@ causes::Commands MakeCommands(const datadir::Target& target, const causes::Obser
                               const node::CertificateFaults& faults) {
   const etcd::Backend backend =
       findings != nullptr ? findings->backend.value_or(etcd::Backend()) : etcd::Backend();
-  const node::Node host = procedures::WithUser(target.places.host, backend.users);
+  node::Node host = procedures::WithUser(target.places.host, backend.users);
   const raftlog::Member self = procedures::AsItListens(observed.self.member, target.manifest());
   causes::Commands commands;
+  // The diagnosis puts this step before all others.
+  commands.save_first = datadir::SaveFirstStep(host);
+  host.save_first.clear();
   commands.target = target.argument;
   commands.target_options = target.options;
   commands.directory = ShellWord(target.name);

@@ -15,6 +15,17 @@ bool IsRefutedByProcess(const Observation& observation, std::string_view file) {
   return status && std::chrono::nanoseconds(status->modified) < started;
 }
 
+// An ignored line matters if etcd may miss its data without it, and start as an empty member.
+bool IsHarmless(const Observation& observation, const node::ConfigurationFault& fault) {
+  if (!fault.is_ignored || !fault.may_name_data) return fault.is_ignored;
+  if (!observation.has_data() || observation.seen.is_empty()) return false;
+  const auto file =
+      observation.node.view().Stat(fault.file.substr(fault.file.starts_with('/') ? 1 : 0));
+  // An etcd that is restarted after an edit still writes while it shuts down.
+  constexpr std::int64_t kSecondsToRestart = 3600;
+  return file && SecondsOf(file->modified) + kSecondsToRestart < observation.findings->last_written;
+}
+
 }  // namespace
 
 void CheckConfiguration(Observation& observation, const node::Resolver& resolve) {
@@ -23,8 +34,9 @@ void CheckConfiguration(Observation& observation, const node::Resolver& resolve)
   causes::Configuration& configuration = observation.seen.configuration;
   for (const node::ConfigurationFault& fault : layout.faults) {
     if (IsRefutedByProcess(observation, fault.file)) continue;
-    configuration.faults.push_back(
-        {fault.file, static_cast<std::uint64_t>(fault.line), fault.reason});
+    auto& list =
+        IsHarmless(observation, fault) ? configuration.ignored_lines : configuration.faults;
+    list.push_back({fault.file, static_cast<std::uint64_t>(fault.line), fault.reason});
   }
   configuration.has_default_directory =
       !layout.etcd || layout.etcd->data_dir.empty() ||

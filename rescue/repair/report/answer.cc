@@ -116,6 +116,10 @@ void SayRunning(const Outcome& outcome, Lines& lines) {
   if (!CanTakeOver(*outcome.plan)) {
     say("stop it first, because it would not notice the new WAL");
     if (!stop.empty()) lines.push_back({"", stop.shell, true});
+  } else if (!outcome.host.save_first.empty()) {
+    say("apply kills it, which may delete the data, so copy that first:");
+    lines.push_back({"", outcome.host.save_first, true});
+    return;
   } else if (outcome.supervision.restarts.is_no()) {
     return say("apply kills etcd with SIGKILL; nothing restarts etcd, so start it afterwards");
   } else {

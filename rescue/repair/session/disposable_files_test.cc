@@ -96,5 +96,38 @@ TEST_CASE("TheLargestPathsAreSummedUpThreeLevelsDeep") {
         std::vector<report::PathSize>{{"var/lib/containerd", 1200 * kKiB}, {"swap", 800 * kKiB}});
 }
 
+TEST_CASE("BinaryLogsAndHardLinksAreNotDisposable") {
+  NodeVolume volume;
+  for (const char* name : {"mysql/bin.000042", "mysql/bin.index", "linked.1", "syslog.0"}) {
+    volume.Add(JoinPath("var/log", name));
+  }
+  std::filesystem::create_hard_link(volume.root() / "var/log/linked.1", volume.root() / "other");
+  CHECK(volume.Disposable() == DisposablePaths{"old var/log/syslog.0"});
+}
+
+TEST_CASE("TheSmallestFileThatSufficesIsDeletedOrElseTheLargest") {
+  using Kind = DisposableFile::Kind;
+  std::vector<DisposableFile> files = {
+      {{"900", 900}}, {{"100", 100}}, {{"59", 59}}, {{"empty", 0}}, {{"current", 60}, Kind::kLog}};
+  CHECK(TakeBestFit(files, Kind::kOld, 60).value().file.path == "100");
+  CHECK(TakeBestFit(files, Kind::kOld, 1000).value().file.path == "900");
+  CHECK(TakeBestFit(files, Kind::kOld, 60).value().file.path == "59");
+  CHECK_FALSE(TakeBestFit(files, Kind::kOld, 1));
+  CHECK(TakeBestFit(files, Kind::kOld, 0).value().file.path == "empty");
+}
+
+TEST_CASE("TheConfirmationNamesEveryCurrentLog") {
+  report::DiskPreparation preparation;
+  preparation.full.emplace();
+  for (const char* name : {"a", "b", "c", "d", "audit.log"}) {
+    preparation.deleted.push_back({JoinPath("var/log", name), 1});
+  }
+  preparation.current_logs = {preparation.deleted.back()};
+  CHECK(report::PreparationLines(preparation)
+            .at(1)
+            .text.text()
+            .starts_with("the current log /var/log/audit.log (1 B), besides 4 files"));
+}
+
 }  // namespace
 }  // namespace rescue::session

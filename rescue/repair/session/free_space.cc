@@ -84,7 +84,7 @@ Result<bool> FreeSpace::MakeRoom(disk::Volume& volume, const datadir::Target& ta
     missing.bytes += Shortfall(volume.ReadRootReserve(), for_root.free);
   }
   const std::uint64_t missing_for_plan = Shortfall(wanted.for_plan, for_root.free);
-  // If the operator has to make room for etcd anyway, only the repair is worth a deletion.
+  // If the operator has to free space for etcd anyway, only the repair is worth a deletion.
   const bool is_enough = shortage->disposable_bytes >= missing.bytes;
   if (!is_enough) missing.bytes = missing_for_plan;
   const std::uint64_t missing_for_start = Shortfall(missing.bytes, missing_for_plan);

@@ -68,13 +68,13 @@ RESCUE_FIELDS(causes::Access, unreadable, needs_root, as_owner, unusable, etcd_u
               is_sqlite_recent, lacks_inodes, free_bytes);
 RESCUE_FIELDS(causes::MachineSearch, has_found_nothing, missing, copies, other_clusters,
               network_mounts, stopped_at, addresses);
-RESCUE_FIELDS(causes::Process, is_running, age, lock_holder, lock_holder_id, is_connected, commits,
-              overdue);
+RESCUE_FIELDS(causes::Process, is_running, age, lock_holder, lock_holder_id, is_holder_hidden,
+              is_connected, commits, overdue);
 RESCUE_FIELDS(causes::FileFault, file, line, reason);
 RESCUE_FIELDS(causes::Configuration, name, file, is_pod, is_generated, checks_own_address,
               is_address_set, version, quota, new_peer_urls, new_client_urls, lists_only_itself,
-              remove_force_flag, foreign_address, faults, settings_file, variable_files,
-              is_on_docker_volume, has_default_directory);
+              remove_force_flag, foreign_address, faults, ignored_lines, settings_file,
+              variable_files, is_on_docker_volume, has_default_directory);
 RESCUE_FIELDS(causes::CertificateProblem, kind, is_for_peers, text, cure, member);
 RESCUE_FIELDS(causes::RejoinObstacle, reason, cure);
 RESCUE_FIELDS(causes::RejoinSite, quota, how_to_raise_quota, free_bytes, max_learners,
@@ -85,8 +85,8 @@ RESCUE_FIELDS(causes::Log, command, lines, last_fatal, foreign_fatal, last_befor
               supervisor_report, supervisor_command, longest_sync);
 RESCUE_FIELDS(causes::Commands, target, target_options, directory, start, stop, confirm_stop,
               shut_down, restart, access, launcher, has_etcdctl, etcdctl, etcdctl_of_others,
-              etcdctl_of_leader, is_etcdctl_portable, get_etcdctl, renew, rejoin, free_disk,
-              free_quota);
+              etcdctl_of_leader, is_etcdctl_portable, get_etcdctl, renew, rejoin, save_first,
+              free_disk, free_quota);
 RESCUE_FIELDS(causes::Observations, is_copy, self, others, data, copies, access, search, process,
               configuration, certificates, site, log, commands, checked, unchecked);
 

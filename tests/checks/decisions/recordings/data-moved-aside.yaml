@@ -91,8 +91,7 @@ commands:
     apply: allowed
     prints: |
       m1 has better data in a directory that was set aside.
-      evidence  /var/lib/etcd/member.bak has 61 writes, and the current data has no
-                writes
+      evidence  /var/lib/etcd/member.bak has 61 writes, and the current data has no writes; the last fatal log line: discovery failed: cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs
       cluster   m2 and m3: unreachable from here
       also      etcd on m1 has no data.
       next      stop etcd: systemctl stop etcd
@@ -156,7 +155,9 @@ commands:
     apply: allowed
     prints: |
       etcd on m1 is not running, and would have no quorum if it were started.
-      evidence  1 of 3 voting members is available, and quorum requires 2
+      evidence  1 of 3 voting members is available, and quorum requires 2; the last
+                fatal log line: discovery failed: cannot fetch cluster info from peer
+                urls: could not retrieve cluster information from the given URLs
       cluster   m2 and m3: no response within 2 s
       data      term 2, index 69; a repair would lose nothing on this disk
       note      if m2 and m3 can be started, do that instead; if they are running,

@@ -91,7 +91,12 @@ commands:
     prints: |
       etcd on m2 cannot start: its data directory is empty.
       evidence  this member has no WAL and no keys, but it belongs to an existing
-                cluster
+                cluster; the last fatal log line: 2026-12-29 05:40:48.531839 C |
+                etcdmain: error validating peerURLs {ClusterID:d92129f9c59bea9a
+                Members:[&{ID:b0a7f3d06c3acf9c
+                RaftAttributes:{PeerURLs:[https://10.77.0.2:2380] IsLearner:false}
+                Attributes:{Name:m2 ClientURLs:[https://10.77.0.2:2379]}}
+                &{ID:66ce5a1624355f85 RaftAttributes:{PeerURLs:[h
       cluster   m1 and m3 are running and have a leader, so no data is at risk
       next      etcd-rescue rejoin /var/lib/etcd
   - diagnose: m3

@@ -253,7 +253,7 @@ commands:
     apply: allowed
     prints: |
       etcd on m2 has no data.
-      evidence  the data directory is empty or missing, and no other member responds
+      evidence  the data directory is empty or missing, and no other member responds; the last fatal log line: discovery failed: error validating peerURLs {ClusterID:d92129f9c59bea9a Members:[&{ID:86bf9d278edcf5b2 RaftAttributes:{PeerURLs:[https://10.77.0.1:2380] IsLearner:false} Attributes:{Name:m1 ClientURLs:[https://10.77.0.1:2379]}}] RemovedMemberIDs:[]}: member count is unequal
       cluster   m1: connection refused
       note      if quorum is lost for good, stop etcd on m1 and recover the best copy
       next      on m1: etcd-rescue diagnose --json > m1.json
