@@ -55,7 +55,8 @@ def read_calls(trace):
     with open(trace, errors="replace") as lines:
         for match in filter(None, map(LINE.match, lines)):
             pid, name, arguments = match.groups()
-            if name == "execve":
+            # A launcher replaces itself with the command.
+            if name == "execve" and pid not in programs:
                 programs.append(pid)
             if name == "execve" or pid in programs[1:]:
                 continue

@@ -15,7 +15,7 @@ ERRORS = {
     "pwrite64": ["EIO", "ENOSPC", "EFBIG"], "write": ["EIO", "EPIPE"], "fsync": ["EIO", "ENOSPC"], "ftruncate": ["EIO", "ENOSPC"],
     "renameat2": ["EIO", "ENOSPC"], "mkdirat": ["EIO", "ENOSPC"], "mkdir": ["ENOSPC"], "unlinkat": ["EIO"], "fchmod": ["EPERM"],
     "fchown": ["EPERM"], "utimensat": ["EIO"], "fsetxattr": ["ENOSPC"], "flock": ["EAGAIN"],
-    "fcntl": ["EAGAIN"], "fstatfs": READS, "mmap": ["ENOMEM"], "getrandom": ["EAGAIN"],
+    "renameat": ["EIO", "ENOSPC"], "fcntl": ["EAGAIN"], "fstatfs": READS, "mmap": ["ENOMEM"], "getrandom": ["EAGAIN"],
 }
 # Of calls that only look, asked the same each time, so many get a turn.
 ALIKE = 2

@@ -11,8 +11,10 @@ import subprocess
 import automation
 import closing
 import cloud_disks
+import full_disks
 import interrupted
 import keys
+import nfs
 import node_disks
 import opened
 import other_disks
@@ -510,7 +512,7 @@ CASES = {
     **opened.CASES,
     **ways.CASES,
 }
-GROUPS = [*selection.one_group_each(CASES), raid.GROUP]
+GROUPS = [*selection.one_group_each(CASES | full_disks.CASES | nfs.CASES), raid.GROUP]
 
 
 def fixture_cases(root):

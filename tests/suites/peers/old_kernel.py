@@ -1,27 +1,63 @@
-"""The survivor of an aged cluster is rescued on a Linux before 5.8."""
+"""A whole recovery with only what Linux 3.10 and NFS offer, as etcdlab/old_linux.py lists it."""
 
-import promises
+import os
+import signal
+import subprocess
+
 from bench import check, folder, versions
 from etcdlab import old_linux
+from rejoin_lab import RejoinCluster
+
+
+def _check_unlisted_call_kills(launcher):
+    """stat(1) calls statx, which is from Linux 4.11."""
+    status = subprocess.run([*launcher, "stat", "/"], capture_output=True, check=False).returncode
+    check(status == -signal.SIGSYS, "an unlisted call ends with %d" % status)
 
 
 def old_kernel(bench, version):
-    """Only the static binary works without openat2, which is from Linux 5.6."""
+    # Only the static binary can start a thread if clone3 fails with EPERM.
     is_static = "INTERP" not in bench.tool("readelf", "--program-headers", bench.program)
-    linux = "4.18" if is_static else "5.7"
-    program = [*old_linux.launcher(linux), bench.program]
-    leader, expected = bench.lost_leader(version)
-    data = bench.copy(leader, "survivor")
-    before = folder.fingerprint(data)
-    for strategy in (promises.KEEP_LOG, promises.RESTORE):
-        bench.tool(*program, "apply", data, "--yes", "--strategy", strategy)
-        bench.tool(*program, "undo", data, "--yes")
-        changed = folder.differences(before, folder.fingerprint(data), ignore=("ctime",))
-        check(not changed, "after undo, these differ: %s" % changed[:3])
-    bench.tool(*program, "apply", data, "--yes")
-    lost = bench.judge(data, expected, version)["lost_acknowledged"]
-    check(lost == 0, "%d acknowledged writes were lost" % lost)
-    return "with the system calls of Linux %s, etcd serves every write" % linux
+    with RejoinCluster(bench, version, tls=True) as cluster:
+        cluster.launcher = old_linux.launcher("EPERM" if is_static else "ENOSYS")
+        _check_unlisted_call_kills(cluster.launcher)
+        survivor, *others = cluster.members
+        data, backup = survivor.data, bench.path("backup.db")
+        cluster.make_leader(survivor)
+        for command in ("diagnose", "check", "deleted", "next"):
+            said = survivor.run(command, data, status=(0, 1)).said
+            check("error:" not in said, said)
+        for member in (*others, survivor):
+            member.power_off()
+
+        os.setxattr(data + "/member/snap/db", "trusted.cannot-be-copied", b"1")
+        before = folder.fingerprint(data)
+        for command in ("inspect", "plan", "members", "status", "hash"):
+            survivor.run(command, data)
+        for options in ([], ["--strategy", "restore"], ["--compact"]):
+            survivor.run("apply", data, "--yes", *options)
+            survivor.run("undo", data, "--yes")
+            changed = folder.differences(before, folder.fingerprint(data), ignore=("ctime",))
+            check(not changed, "after undo, these differ: %s" % changed[:3])
+
+        # This apply has to kill the etcd that waits for the others.
+        survivor.start()
+        cluster.wait("etcd to start", survivor.runs)
+        survivor.run("apply", data, "--yes")
+        survivor.wait_ready()
+        cluster.check_has_writes(survivor)
+        survivor.commit()
+        survivor.power_off()
+
+        survivor.run("snapshot", "save", data, "--out", backup)
+        survivor.run("apply", data, "--from", backup, "--yes")
+        survivor.start()
+        survivor.wait_ready()
+        for member in others:
+            # The two would form their old cluster again if they ran together.
+            member.start()
+            member.rejoin("--yes", "--accept-loss", "--endpoints", survivor.url)
+        return cluster.check_whole(*others, freeze=True)
 
 
 def group():

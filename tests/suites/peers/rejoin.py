@@ -129,6 +129,52 @@ def addresses_for_names(bench, version):
         return cluster.check_whole(member, freeze=True)
 
 
+def wrong_advertised_url(bench, version, **setup):
+    """The leader tells a new member to reply to a URL at which nothing listens. The leader has joined
+    late, so without a Raft snapshot its real URL is not among the first entries that it sends."""
+    with RejoinCluster(bench, version, **setup) as cluster:
+        first, leader, member = cluster.members
+        cluster.make_leader(first)
+        for _ in range(4):
+            first.client.put(b"/large", os.urandom(700_000))
+        empty(cluster, leader)
+        leader.set_flag("initial-cluster-state", "existing")
+        leader.start()
+        leader.rejoin("--yes")
+        leader.power_off()
+        leader.set_flag("initial-advertise-peer-urls", "http://localhost:1")
+        leader.start()
+        leader.wait_ready()
+        cluster.make_leader(leader)
+        cluster.keep_writing(leader)
+        corrupt(cluster, member)
+        member.start()
+        member.rejoin("--yes")
+        with open(member.log, errors="replace") as log:
+            check(version.startswith("3.4") or "localhost:1" in log.read(), "the member never got the wrong URL")
+        return cluster.check_whole(member, freeze=True)
+
+
+def better_copy_behind_a_login(bench, version):
+    """diagnose cannot read the cluster's keys, so rejoin itself has to lead to compare."""
+    with RejoinCluster(bench, version, auth=True, is_aged=False) as cluster:
+        survivor, better, lost = cluster.members
+        cluster.make_leader(better)
+        survivor.wait_ready()
+        survivor.power_off()
+        cluster.write("missed", 5, better)
+        better.power_off()
+        lost.power_off()
+        survivor.run("apply", survivor.data, "--yes")
+        survivor.start()
+        survivor.wait_ready()
+        said = better.run("diagnose", better.data, status=1).said
+        check("keys were not compared" in said or "etcd-rescue compare" in said, said)
+        said = better.rejoin("--yes", status=7).said
+        check("etcd-rescue compare m0.json m1.json" in said, said)
+    return "the refusal leads to compare"
+
+
 def refusals(bench, version):
     with RejoinCluster(bench, version) as cluster:
         first, second, member = cluster.members
@@ -374,6 +420,9 @@ def groups():
         group("pod", in_a_pod),
         group("systemd", under_systemd),
         group("corrupt-leader", corrupt_leader),
+        group("wrong-url-log", wrong_advertised_url, is_aged=False),
+        group("wrong-url-snapshot", wrong_advertised_url, tls=True, flags={"snapshot-count": 10}),
+        group("behind-login", better_copy_behind_a_login),
         group("many-keys", many_keys),
         group("refusals", refusals),
         group("only-member", only_member),

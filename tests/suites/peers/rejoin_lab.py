@@ -67,7 +67,7 @@ class RejoiningMember(SupervisedMember):
         """A successful rejoin must also have synced its changes."""
         trace = self.root + ".trace"
         tracer = durability.tracer(trace) if arguments[0] == "rejoin" and "--yes" in arguments else []
-        words = self.command(*tracer, self.cluster.bench.program, *arguments, **options)
+        words = self.command(*tracer, *self.cluster.launcher, self.cluster.bench.program, *arguments, **options)
         done = subprocess.run(words, input=stdin, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                               text=True, timeout=4 * SECONDS, check=False)
         done.said = " ".join((done.stdout + done.stderr).split())
@@ -142,6 +142,7 @@ class RejoinCluster(Cluster):
 
     member_class = RejoiningMember
     patience = SECONDS
+    launcher = ()  # the words in front of etcd-rescue
 
     def __init__(self, bench, version, size=3, tls=False, auth=False, hosts="ipv4",
                  has_wal_dir=False, flags=(), is_aged=True):

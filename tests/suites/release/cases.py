@@ -99,8 +99,10 @@ def in_a_tree(bench, suite, architecture):
         for words in (["plan"], ["apply", "--yes"], ["verify"], ["undo", "--yes"],
                       ["apply", "--from", "/backup.db", "--yes"], ["undo", "--yes"]):
             bench.run([CHROOT, root, *machine, "/etcd-rescue", *words, "/etcd"], env=environment)
-    for words in (["apply", "--yes"], ["undo", "--yes"]):
-        bench.run([*old_linux.launcher("4.18"), CHROOT, root, *machine, "/etcd-rescue", *words, "/etcd"])
+    # An emulator makes system calls of its own.
+    for answer in () if machine else ("ENOSYS", "EPERM"):
+        for words in (["apply", "--yes"], ["undo", "--yes"], ["apply", "--from", "/backup.db", "--yes"], ["undo", "--yes"]):
+            bench.run([*old_linux.launcher(answer), CHROOT, root, "/etcd-rescue", *words, "/etcd"])
     after = folder.fingerprint(os.path.join(root, "etcd"))
     check(not folder.differences(before, after, ("ctime",)), "undo left differences: %s" % folder.differences(before, after, ("ctime",))[:3])
     for term in ("", "linux", "xterm-256color"):

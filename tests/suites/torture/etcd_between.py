@@ -9,7 +9,7 @@ from etcdlab import LabError, check, process, syscalls, versions
 from etcdlab.client import EtcdClient
 
 PARTS = 3
-WRITES = ("mkdirat", "pwrite64", "renameat2", "ftruncate", "unlinkat", "fsync")
+WRITES = ("mkdirat", "pwrite64", "renameat", "renameat2", "ftruncate", "unlinkat", "fsync")
 MOST_POINTS = 60  # a long WAL is written in many pieces
 SECONDS = 60
 RESTORE = ["--strategy", "restore", *TOKEN]
@@ -73,7 +73,7 @@ class LiveScene(Scene):
             server.kill()
 
 
-def _judge(scene, apply):
+def judge(scene, apply):
     has_served = scene.serve(put=[(b"/later", b"acknowledged")], stop=True) is not None
     used = scene.tree(with_times=False)
     status, said = scene.run("undo", "--yes")
@@ -116,7 +116,7 @@ def etcd_runs_before_undo(change, killed, version, part, bench):
         prepare()
         syscalls.fail_at(words, point)
         try:
-            ends[_judge(scene, apply)] += 1
+            ends[judge(scene, apply)] += 1
         except LabError as error:
             raise LabError(f"{killed} killed at {point.call} {point.number}: {error}") from error
     return "; ".join("%s: %dx" % end for end in ends.most_common())

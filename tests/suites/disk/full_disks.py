@@ -1,0 +1,41 @@
+"""Full file systems with a reserve for root, or that free blocks in the background."""
+
+import functools
+
+from bench import check
+
+FILL = """
+{mkfs} /dev/ubda && mount /dev/ubda /run/mnt && cd /run/mnt && mkdir -p var/lib var/log || exit
+cp -a "$TREE/var/lib/etcd" var/lib && chown -R {owner} var/lib/etcd
+for size in 20 80 200; do fallocate -l ${{size}}M var/log/syslog.$size; done
+fallocate -l 70M var/log/audit.log
+for size in 64M 4M 256K 16K; do
+  while fallocate -l $size var/lib/image-$((++number)); do true; done
+done
+cd / && umount /run/mnt
+rescue apply apply --disk /dev/ubda --yes --remove-disposable --json
+mount /dev/ubda /run/mnt
+step allocate setpriv --reuid={owner} --regid=1 --clear-groups fallocate -l 64000000 /run/mnt/var/lib/etcd/next-segment
+umount /run/mnt
+"""
+
+
+def deletes_only(bench, mkfs, owner, expected):
+    image = bench.path("full.img")
+    with open(image, "wb") as file:
+        file.truncate(1 << 30)
+    steps = bench.guest(FILL.format(mkfs=mkfs, owner=owner), image, environment=["TREE=" + bench.tree(), "number=0"])
+    disk = steps["apply"].expect(0).json()["disk"]
+    deleted = [file["path"] for file in disk["preparation"]["deleted"]]
+    check(deleted == ["/var/log/" + expected], f"deleted: {deleted}")
+    check(disk["boot"]["safe"] != "no", str(disk["boot"]))
+    steps["allocate"].expect(0)
+    return "etcd's user has room without " + expected
+
+
+EXT4 = "mkfs.ext4 -q -m 10 -E lazy_journal_init"
+CASES = {
+    "reserve-for-root": functools.partial(deletes_only, mkfs=EXT4, owner=0, expected="syslog.80"),
+    "reserve-not-for-etcd": functools.partial(deletes_only, mkfs=EXT4, owner=998, expected="syslog.200"),
+    "full-xfs": functools.partial(deletes_only, mkfs="mkfs.xfs -q", owner=0, expected="syslog.80"),
+}

@@ -1,0 +1,148 @@
+"""Scenes about what surrounds etcd: name servers, pods and their volumes, and other machines."""
+
+import fcntl
+import glob
+import json
+import os
+import shutil
+import socket
+import struct
+import subprocess
+import threading
+
+from etcdlab import check, versions
+from lab import write_file
+from node_scenes import zero_leaf
+from place_scenes import diagnosis_of
+from scene import scene
+
+POD = "/var/lib/kubelet/pods/9b3e-0001"
+POD_LOG = "/var/log/pods/apps_etcd-0_9b3e-0001/etcd/0.log"
+
+
+def is_usual(version):
+    return version == versions.newest_up_to("3.6")
+
+
+def name_server(address, delay, knows_names=True):
+    """Resolves mN.lab.test to 127.0.0.N after `delay` seconds."""
+    server = socket.socket(type=socket.SOCK_DGRAM)
+    server.bind((address, 53))
+
+    def serve():
+        while True:
+            query, client = server.recvfrom(512)
+            question = query[12:query.index(0, 12) + 5]
+            has_answer = knows_names and question[3:] == b"\3lab\4test\0\0\1\0\1"
+            reply = query[:2] + struct.pack(">5H", 0x8580 if knows_names else 0x8583, 1, has_answer, 0, 0) + question
+            if has_answer:
+                reply += struct.pack(">HHHIH4B", 0xC00C, 1, 1, 60, 4, 127, 0, 0, int(question[2:3]))
+            timer = threading.Timer(delay, server.sendto, (reply, client))
+            timer.daemon = True
+            timer.start()
+
+    threading.Thread(target=serve, daemon=True).start()
+    return "nameserver %s\n" % address
+
+
+@scene(only=is_usual)
+def slow_name_servers(lab):
+    working, silent, slow = name_server("127.0.1.1", 0), name_server("127.0.1.2", 3600), name_server("127.0.1.3", 3)
+    public = name_server("127.0.1.4", 0, knows_names=False)
+    os.remove("/etc/resolv.conf")
+    write_file("/etc/resolv.conf", working)
+    own, *others = lab.start(3)
+    for member in others:
+        update = {"ID": member.id(), "peerURLs": ["http://%s.lab.test:2380" % member.name]}
+        own.client.call("/v3/cluster/member/update", update)
+    own.stop()
+    for servers in (silent + working, slow + public):
+        write_file("/etc/resolv.conf", servers)
+        error = lab.rescue.run("apply", own.data, "--yes", "--json").json().get("error", {})
+        check(error.get("code") == "members-answer", "with %r, apply gives %s" % (servers, error))
+    write_file("/etc/resolv.conf", silent)
+    diagnosis = lab.rescue.run("diagnose", own.data, "--json").json()["diagnosis"]
+    check("does not resolve" in diagnosis["cluster"] and diagnosis["causes"][0]["cure"] != "apply", str(diagnosis))
+
+
+@scene(only=is_usual)
+def data_in_an_empty_dir(lab):
+    own, *others = lab.start(3)
+    for member in (*others, own):
+        member.kill()
+    volume = POD + "/volumes/kubernetes.io~empty-dir/etcd"
+    write_file(POD_LOG, "")
+    os.makedirs(volume)
+    own.data = shutil.move(own.data, volume + "/data")
+    shutil.rmtree("/etc/systemd")
+    own.launch([lab.binary, *own.arguments()])
+
+    def check_refuses():
+        error = lab.rescue.run("apply", own.data, "--yes", "--json").json().get("error", {})
+        check(error.get("code") == "ephemeral-data" and own.runs(), str(error))
+
+    def copy():
+        steps = lab.rescue.run("diagnose", own.data, "--json").json()["diagnosis"]["steps"]
+        check("cp -a" in steps[0]["command"] and lab.shell(steps[0]["command"]).returncode == 0, str(steps))
+        return max(glob.glob("/var/lib/etcd-rescue-copies/*"))
+
+    check_refuses()
+    os.truncate(copy() + "/member/snap/db", 4096)
+    check_refuses()
+    saved = copy()
+
+    # As kubelet does with a pod that has ended.
+    with subprocess.Popen([lab.program, "apply", own.data, "--yes"], text=True,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as apply:
+        lab.wait("the repair", lambda: glob.glob(own.data + ".etcd-rescue/*.json"))
+        shutil.rmtree(volume)
+        said = apply.communicate()[0]
+    check(apply.returncode == 10 and "apply " + saved in said and "etcd-rescue undo" not in said, said)
+    check(lab.rescue.run("apply", saved, "--yes").status == 0, "the copy cannot be repaired")
+    own.data = saved
+    own.restart()
+    lab.check_has_writes(own)
+
+
+@scene(only=is_usual)
+def crashed_pod_with_a_host_path(lab):
+    own, = lab.start(1)
+    pod = lab.member_class(lab, 2)
+    pod.flags["initial-cluster"] = "m2=" + pod.peer_url
+    pod.start()
+    pod.wait_ready()
+    lab.write("first", 40, pod)
+    pod.stop()
+    zero_leaf(lab, pod)
+    os.truncate(pod.log, 0)
+    pod.crash()
+    write_file(POD + "/etc-hosts", "")
+    with open(pod.log, errors="replace") as log:
+        write_file(POD_LOG, log.read())
+    pod.data = shutil.move(pod.data, "/var/lib/karmada")
+    found = diagnosis_of(lab)
+    check((found["directory"], found["diagnosis"]["cause"]) == (pod.data, "database-corrupt"), str(found)[:600])
+    check(found["other_etcds"][0]["diagnosis"]["healthy"], "the node's own etcd is not healthy")
+    check(lab.rescue.run("plan", pod.data).status == 0, "the pod's data cannot be repaired")
+
+    shutil.rmtree(pod.data)
+    found = diagnosis_of(lab)
+    check(found["exit"] == 1 and "apps/etcd-0" in found["diagnosis"]["causes"][0]["summary"], str(found)[:600])
+
+
+@scene(only=is_usual)
+def lock_of_another_machine(lab):
+    own, leader, _ = lab.start(3)
+    own.stop()
+    before = leader.client.members()
+
+    def run_blind(*words):
+        command = ["unshare", "--pid", "--fork", "--mount-proc", lab.program, *words, own.data, "--json"]
+        return json.loads(subprocess.run(command, capture_output=True, check=False).stdout)
+
+    with open(own.file("snap/db")) as database:
+        fcntl.flock(database, fcntl.LOCK_EX)
+        cause = run_blind("diagnose")["diagnosis"]["causes"][0]
+        check(cause["code"] == "data-locked" and "another machine" in cause["summary"], str(cause))
+        error = run_blind("rejoin", "--yes", "--timeout=5")["error"]
+        check(error["code"] == "in-use" and leader.client.members() == before, str(error))
