@@ -8,7 +8,6 @@
 #include <thread>
 
 #include "rescue/advice/node/node_commands.h"
-#include "rescue/common/base/step_list.h"
 #include "rescue/common/base/whole_file.h"
 #include "rescue/etcd/inspect/diagnosis.h"
 #include "rescue/etcd/raftlog/log.h"

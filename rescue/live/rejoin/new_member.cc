@@ -185,7 +185,8 @@ Result<bool> NewMember::IsCaughtUp(const Cluster& cluster) {
   const bool is_applying = own.error && own.error->code == http::failure::kTimeout;
   if (goal_ && last_index >= goal_->commit_index && !is_applying) return true;
   if (!relay_.problem().empty() && incoming == 0) {
-    return NotYet("etcd hears from the leader, but its replies do not arrive: " + relay_.problem(),
+    return NotYet("etcd receives no data, and its replies cannot be passed on to the leader: " +
+                      relay_.problem(),
                   {{.sentence = fmt::format(
                         "check the firewall and the peer certificates between this node and {0}, "
                         "and that --initial-advertise-peer-urls of {0} has its current address",

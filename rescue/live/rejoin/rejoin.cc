@@ -198,8 +198,10 @@ Status Rejoin::CheckBeforeFirstChange(Plan& plan, const Progress& progress) {
   RETURN_IF_ERROR(live::LocalEtcd(machine_.target, etcd::kBackendPath, KnownPeerUrls(plan))
                       .RefuseForeignHolder());
   RETURN_IF_ERROR(RefuseLockFromElsewhere(machine_.target, KnownPeerUrls(plan)));
-  // Without a loss, the cluster is the copy.
-  if (plan.loss.needs_consent() && machine_.local.is_running) {
+  // Without a loss, the cluster is the copy. From inside a pod, a copy cannot be seen.
+  const node::Node& host = machine_.target.places.host;
+  const bool is_on_node = host.pod_uid.is_known() || host.container.is_known();
+  if (plan.loss.needs_consent() && machine_.local.is_running && is_on_node) {
     RETURN_IF_ERROR(datadir::RefuseUnsavedData(machine_.target));
   }
   // The files of a member that follows the leader change all the time, by the cluster's writes.
