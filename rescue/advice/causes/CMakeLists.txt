@@ -1,1 +1,1 @@
-rescue_library(causes DEPENDS lib_inspect nlohmann_json::nlohmann_json)
+rescue_library(causes DEPENDS lib_compare nlohmann_json::nlohmann_json)

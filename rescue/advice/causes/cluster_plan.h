@@ -6,7 +6,7 @@
 #pragma once
 
 #include "rescue/advice/causes/member_report.h"
-#include "rescue/etcd/inspect/compare_members.h"
+#include "rescue/etcd/compare/compare_members.h"
 
 namespace rescue::causes {
 

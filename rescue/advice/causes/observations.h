@@ -6,7 +6,7 @@
 
 #include "rescue/advice/causes/rejoin_observations.h"
 #include "rescue/common/base/base.h"
-#include "rescue/etcd/inspect/compare_members.h"
+#include "rescue/etcd/compare/compare_members.h"
 #include "rescue/etcd/raftlog/member.h"
 
 namespace rescue::causes {

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "rescue/advice/causes/diagnosis.h"
+#include "rescue/etcd/compare/key_index_builder.h"
 #include "rescue/etcd/inspect/bump.h"
-#include "rescue/etcd/inspect/key_index_builder.h"
 
 namespace rescue::causes::model {
 
@@ -112,7 +112,7 @@ inline void AddRescue(const Disk& disk, etcd::Copy& copy) {
   }
 }
 
-// Each write creates a key, and the history is compacted. inspect/forks_test.cc has the other loads.
+// Each write creates a key, and the history is compacted. compare/forks_test.cc has the other loads.
 inline std::shared_ptr<const etcd::KeyIndex> KeysOf(const Disk& disk) {
   static std::map<std::array<std::uint64_t, 5>, std::shared_ptr<const etcd::KeyIndex>> known;
   const History& history = disk.history;

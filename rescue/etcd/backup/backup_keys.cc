@@ -2,7 +2,7 @@
 
 #include "rescue/etcd/backup/events.h"
 #include "rescue/etcd/bolt/leaves.h"
-#include "rescue/etcd/inspect/key_index_builder.h"
+#include "rescue/etcd/compare/key_index_builder.h"
 
 namespace rescue::backup {
 namespace {

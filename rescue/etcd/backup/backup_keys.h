@@ -2,7 +2,7 @@
 #pragma once
 
 #include "rescue/etcd/backup/restore_source.h"
-#include "rescue/etcd/inspect/copy.h"
+#include "rescue/etcd/compare/copy.h"
 #include "rescue/etcd/mvcc/replay.h"
 
 namespace rescue::backup {

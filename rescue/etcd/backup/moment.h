@@ -3,7 +3,7 @@
 
 #include "rescue/common/base/base.h"
 #include "rescue/common/base/file.h"
-#include "rescue/etcd/inspect/copy.h"
+#include "rescue/etcd/compare/copy.h"
 
 namespace rescue::backup {
 
@@ -15,7 +15,7 @@ struct Moment {
   std::shared_ptr<const etcd::KeyIndex> keys = {};  // read only if there is a copy to compare with
 };
 
-// So that a backup is compared like any other copy (inspect/parting.h).
+// So that a backup is compared like any other copy (compare/parting.h).
 etcd::Copy CopyOf(const Moment& moment);
 
 // As people speak of it: "backup of 21 November 08:55 UTC, revision 1234, 3 days old".

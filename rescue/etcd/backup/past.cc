@@ -1,7 +1,7 @@
 #include "rescue/etcd/backup/past.h"
 
-#include "rescue/etcd/inspect/key_index_builder.h"
-#include "rescue/etcd/inspect/key_match.h"
+#include "rescue/etcd/compare/key_index_builder.h"
+#include "rescue/etcd/compare/key_match.h"
 
 namespace rescue::backup {
 namespace {

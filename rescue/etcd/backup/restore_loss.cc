@@ -1,9 +1,9 @@
 #include "rescue/etcd/backup/restore_loss.h"
 
 #include "rescue/etcd/backup/backup_keys.h"
+#include "rescue/etcd/compare/loss_text.h"
+#include "rescue/etcd/compare/read_keys.h"
 #include "rescue/etcd/inspect/identity.h"
-#include "rescue/etcd/inspect/loss_text.h"
-#include "rescue/etcd/inspect/read_keys.h"
 #include "rescue/etcd/inspect/wal_continuity.h"
 
 namespace rescue::backup {

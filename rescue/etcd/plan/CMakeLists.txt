@@ -1,1 +1,1 @@
-rescue_library(plan DEPENDS lib_inspect)
+rescue_library(plan DEPENDS lib_compare)

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "rescue/common/base/json.h"
-#include "rescue/etcd/inspect/key_loss.h"
+#include "rescue/etcd/compare/key_loss.h"
 
 namespace rescue::etcd {
 

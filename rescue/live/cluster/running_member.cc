@@ -1,7 +1,7 @@
 #include "rescue/live/cluster/running_member.h"
 
 #include "rescue/common/base/json.h"
-#include "rescue/etcd/inspect/key_index_builder.h"
+#include "rescue/etcd/compare/key_index_builder.h"
 
 namespace rescue::live {
 namespace {

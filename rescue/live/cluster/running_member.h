@@ -1,7 +1,7 @@
-// A running member as an etcd::Copy, so that it is compared like any other (inspect/parting.h).
+// A running member as an etcd::Copy, so that it is compared like any other (compare/parting.h).
 #pragma once
 
-#include "rescue/etcd/inspect/copy.h"
+#include "rescue/etcd/compare/copy.h"
 #include "rescue/live/cluster/etcd_client.h"
 
 namespace rescue::live {

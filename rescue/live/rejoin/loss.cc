@@ -1,6 +1,6 @@
 #include "rescue/live/rejoin/loss.h"
 
-#include "rescue/etcd/inspect/preference.h"
+#include "rescue/etcd/compare/preference.h"
 
 namespace rescue::rejoin {
 namespace {

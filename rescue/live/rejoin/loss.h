@@ -1,7 +1,7 @@
 // What is lost by replacing this member's data with the cluster's. Everything here is pure.
 #pragma once
 
-#include "rescue/etcd/inspect/loss_text.h"
+#include "rescue/etcd/compare/loss_text.h"
 
 namespace rescue::rejoin {
 

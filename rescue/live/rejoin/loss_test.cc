@@ -2,7 +2,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 
-#include "rescue/etcd/inspect/branch_testing.h"
+#include "rescue/etcd/compare/branch_testing.h"
 #include "rescue/etcd/inspect/bump.h"
 
 namespace rescue::rejoin {

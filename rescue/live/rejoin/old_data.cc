@@ -1,8 +1,8 @@
 #include "rescue/live/rejoin/old_data.h"
 
 #include "rescue/common/base/side_by_side.h"
+#include "rescue/etcd/compare/read_keys.h"
 #include "rescue/etcd/inspect/identity.h"
-#include "rescue/etcd/inspect/read_keys.h"
 #include "rescue/live/cluster/running_member.h"
 #include "rescue/live/rejoin/member_files.h"
 #include "rescue/live/rejoin/plan.h"

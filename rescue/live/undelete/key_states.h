@@ -4,8 +4,8 @@
 
 #include <unordered_set>
 
-#include "rescue/etcd/inspect/key_index_builder.h"
-#include "rescue/etcd/inspect/key_match.h"
+#include "rescue/etcd/compare/key_index_builder.h"
+#include "rescue/etcd/compare/key_match.h"
 
 namespace rescue::undelete {
 

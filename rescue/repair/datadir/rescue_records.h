@@ -2,7 +2,7 @@
 // source is the reports beside the undo journals, which every release has written.
 #pragma once
 
-#include "rescue/etcd/inspect/copy.h"
+#include "rescue/etcd/compare/copy.h"
 #include "rescue/repair/datadir/data_dir.h"
 
 namespace rescue::datadir {

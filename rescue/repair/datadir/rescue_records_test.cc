@@ -3,7 +3,7 @@
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/generators/catch_generators.hpp>
 
-#include "rescue/etcd/inspect/compare_members.h"
+#include "rescue/etcd/compare/compare_members.h"
 #include "rescue/live/local/directories.h"
 #include "rescue/live/local/this_node.h"
 #include "rescue/repair/session/pipeline.h"

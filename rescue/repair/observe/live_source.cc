@@ -1,6 +1,6 @@
 #include "rescue/repair/observe/live_source.h"
 
-#include "rescue/etcd/inspect/read_keys.h"
+#include "rescue/etcd/compare/read_keys.h"
 #include "rescue/repair/observe/listed_members.h"
 #include "rescue/repair/observe/observe.h"
 

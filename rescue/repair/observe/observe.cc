@@ -5,7 +5,7 @@
 #include <future>
 
 #include "rescue/common/base/activity.h"
-#include "rescue/etcd/inspect/read_keys.h"
+#include "rescue/etcd/compare/read_keys.h"
 #include "rescue/repair/datadir/changing_files.h"
 #include "rescue/repair/datadir/etcd_user.h"
 #include "rescue/repair/datadir/rescue_records.h"

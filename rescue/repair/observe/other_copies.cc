@@ -3,7 +3,7 @@
 #include "rescue/advice/node/inventory.h"
 #include "rescue/advice/node/local_members.h"
 #include "rescue/common/base/linked_files.h"
-#include "rescue/etcd/inspect/read_keys.h"
+#include "rescue/etcd/compare/read_keys.h"
 #include "rescue/repair/datadir/rejoin_marker.h"
 #include "rescue/repair/datadir/set_aside.h"
 #include "rescue/repair/observe/observe.h"

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "rescue/common/base/base.h"
-#include "rescue/etcd/inspect/compare_members.h"
+#include "rescue/etcd/compare/compare_members.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/inspect/membership.h"
 #include "rescue/etcd/mvcc/key_listing.h"

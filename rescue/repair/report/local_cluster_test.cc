@@ -4,7 +4,7 @@
 
 #include "rescue/advice/causes/world_testing.h"
 #include "rescue/advice/procedures/local_steps.h"
-#include "rescue/etcd/inspect/branch_testing.h"
+#include "rescue/etcd/compare/branch_testing.h"
 
 namespace rescue::report {
 namespace {

@@ -9,7 +9,7 @@
 #include "rescue/common/edit/edited_view.h"
 #include "rescue/common/edit/executor.h"
 #include "rescue/etcd/backup/restore_builder.h"
-#include "rescue/etcd/inspect/compare_members.h"
+#include "rescue/etcd/compare/compare_members.h"
 #include "rescue/etcd/plan/plan.h"
 #include "rescue/repair/report/boot_safety.h"
 #include "rescue/repair/report/disk_preparation.h"

@@ -4,7 +4,7 @@
 
 #include "rescue/common/base/base.h"
 #include "rescue/etcd/backup/restore_source.h"
-#include "rescue/etcd/inspect/compare_members.h"
+#include "rescue/etcd/compare/compare_members.h"
 #include "rescue/etcd/plan/plan.h"
 #include "rescue/repair/datadir/data_dir.h"
 #include "rescue/repair/report/outcome.h"

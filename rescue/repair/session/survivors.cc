@@ -4,7 +4,7 @@
 #include "rescue/common/base/watched_view.h"
 #include "rescue/common/edit/overlay.h"
 #include "rescue/etcd/bolt/database.h"
-#include "rescue/etcd/inspect/read_keys.h"
+#include "rescue/etcd/compare/read_keys.h"
 #include "rescue/repair/datadir/node_etcd.h"
 #include "rescue/repair/observe/repair.h"
 #include "rescue/repair/session/context.h"

@@ -1,7 +1,7 @@
 // Several survivors at once: which one is ahead.
 #pragma once
 
-#include "rescue/etcd/inspect/compare_members.h"
+#include "rescue/etcd/compare/compare_members.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/repair/session/pipeline.h"
 

@@ -1,0 +1,344 @@
+#include "rescue/etcd/compare/compare_members.h"
+
+#include <numeric>
+#include <ranges>
+#include <tuple>
+
+#include "rescue/etcd/compare/comparison_text.h"
+#include "rescue/etcd/compare/log_match.h"
+
+namespace rescue::etcd {
+namespace {
+
+using Numbers = std::vector<std::size_t>;
+
+class Ranker {
+ public:
+  explicit Ranker(Comparison& comparison)
+      : result_(comparison), copies_(comparison.survivors), all_(copies_.size()) {
+    std::iota(all_.begin(), all_.end(), std::size_t{0});
+  }
+
+  RankingNotes Run() && {
+    PartAll();
+    std::vector<Numbers> histories = GroupByHistory();
+    for (const Numbers& history : histories) {
+      for (const std::size_t copy : history) standing(copy).position = PositionOf(copy, history);
+      for (const std::size_t copy : history) standing(copy).base = FindBase(copy, history);
+    }
+    for (Numbers& history : histories) {
+      std::ranges::sort(history);
+      std::ranges::stable_sort(history, std::greater(),
+                               [&](std::size_t copy) { return WeightInHistory(copy); });
+    }
+    OrderHistories(histories);
+    return std::move(notes_);
+  }
+
+ private:
+  Standing& standing(std::size_t copy) { return result_.standings[copy]; }
+  const Standing& standing(std::size_t copy) const { return result_.standings[copy]; }
+  const Parting& Between(std::size_t a, std::size_t b) const { return result_.Between(a, b); }
+
+  void PartAll() {
+    result_.standings.resize(copies_.size());
+    for (const std::size_t a : all_) {
+      standing(a).writes = CountWrites(copies_[a]);
+      for (const std::size_t b : all_) {
+        Parting parting;
+        parting.relation = Relation::kOneHistory;
+        if (a != b)
+          parting = b < a ? Between(b, a).Reversed() : FindParting(copies_[a], copies_[b]);
+        standing(a).partings.push_back(std::move(parting));
+      }
+    }
+  }
+
+  // A copy that is far behind, or has no WAL, may fit several histories. It joins the longest.
+  std::vector<Numbers> GroupByHistory() const {
+    Numbers order = all_;
+    std::ranges::stable_sort(order, std::greater(), [&](std::size_t copy) {
+      return std::pair(copies_[copy].cluster_id != 0, standing(copy).writes);
+    });
+    std::vector<Numbers> histories;
+    for (const std::size_t copy : order) {
+      // The first copy of a history has all that the others have, so it settles what is unknown.
+      const auto has_forked = [&](std::size_t other) {
+        return Between(copy, other).relation == Relation::kForked;
+      };
+      const auto found = std::ranges::find_if(histories, [&](const Numbers& history) {
+        return Between(copy, history.front()).is_one_history() &&
+               std::ranges::none_of(history, has_forked);
+      });
+      (found == histories.end() ? histories.emplace_back() : *found).push_back(copy);
+    }
+    return histories;
+  }
+
+  std::uint64_t PositionOf(std::size_t number, const Numbers& history) const {
+    const auto reached = [](const Copy& it) {
+      return std::max(it.last_index, it.consistent_index);
+    };
+    const Copy& copy = copies_[number];
+    std::uint64_t position = reached(copy);
+    // The term is unknown for a database that is ahead of its WAL, and for one of etcd 3.4.
+    if (copy.last_term == 0 || position > copy.last_index) return position;
+    for (const std::size_t i : history) {
+      const Copy& other = copies_[i];
+      if (other.last_term <= copy.last_term || reached(other) == 0) continue;
+      const std::uint64_t conflict = FirstConflict(copy, other).value_or(reached(other));
+      position = std::min(position, Excess(std::min(conflict, reached(other)), 1));
+    }
+    return position;
+  }
+
+  std::optional<std::size_t> FindBase(std::size_t number, const Numbers& history) const {
+    const Copy& copy = copies_[number];
+    if (copy.damage.empty() || copy.repair_loss == 0U || !copy.is_log_intact ||
+        copy.terms.empty()) {
+      return std::nullopt;
+    }
+    std::optional<std::size_t> base;
+    for (const std::size_t i : history) {
+      const Copy& other = copies_[i];
+      const bool connects = other.consistent_index + 1 >= copy.terms.front().first &&
+                            standing(i).position < standing(number).position;
+      if (!other.has_backend || !other.damage.empty() || !connects ||
+          HasCorruptAlarm(other, copies_)) {
+        continue;
+      }
+      if (!base || other.consistent_index > copies_[*base].consistent_index) base = i;
+    }
+    return base;
+  }
+
+  std::uint64_t RepairLoss(std::size_t copy) const {
+    return standing(copy).base ? 0 : copies_[copy].repair_loss.value_or(0);
+  }
+
+  bool CanBeKept(std::size_t copy) const {
+    return copies_[copy].usable() && (!copies_[copy].is_beyond_repair || standing(copy).base);
+  }
+
+  // Only a restore can use a removed member, so it is kept only for writes that no other copy has.
+  bool IsRemovedInVain(std::size_t copy) const {
+    return copies_[copy].removed && std::ranges::any_of(all_, [&](std::size_t other) {
+             return CanBeKept(other) && !copies_[other].removed &&
+                    standing(other).writes >= standing(copy).writes;
+           });
+  }
+
+  using CopyWeight = std::tuple<bool, bool, bool, bool, bool, std::uint64_t, bool, std::uint64_t,
+                                std::uint64_t, bool, std::uint64_t, std::uint64_t, std::uint64_t>;
+
+  CopyWeight WeightInHistory(std::size_t number) const {
+    const Copy& copy = copies_[number];
+    const bool has_known_repair = copy.damage.empty() || copy.repair_loss || standing(number).base;
+    return {CanBeKept(number),
+            standing(number).writes > 0,
+            !IsRemovedInVain(number),
+            !HasCorruptAlarm(copy, copies_),
+            has_known_repair,
+            Excess(standing(number).position, RepairLoss(number)),
+            copy.damage.empty(),
+            copy.last_term,
+            copy.last_index,
+            !copy.learner,
+            copy.commit,
+            copy.consistent_index,
+            copy.revision};
+  }
+
+  // Copies of one member count once.
+  std::size_t CountMembers(const Numbers& history) const {
+    std::set<std::uint64_t> members;
+    for (const std::size_t copy : history) members.insert(copies_[copy].member_id);
+    return members.size();
+  }
+
+  // Whether at least two members, and more than disagree, have this copy's hash.
+  bool HasMajorityHash(std::size_t copy) const {
+    Numbers same;
+    Numbers different;
+    for (const std::size_t other : all_) {
+      const Fact agrees = HaveSameHash(copies_[copy], copies_[other]);
+      if (!agrees.is_unknown()) (agrees.is_yes() ? same : different).push_back(other);
+    }
+    return CountMembers(same) >= 2 && CountMembers(same) > CountMembers(different);
+  }
+
+  // Hashes outrank alarms, because a corrupt leader raises alarms for the intact followers.
+  Suspicion FindSuspicion(const Numbers& history, const std::vector<Numbers>& histories) const {
+    const std::size_t copy = history.front();
+    Suspicion suspicion = Suspicion::kNone;
+    for (const Numbers& rival : histories) {
+      const Copy& witness = copies_[rival.front()];
+      const Parting& parting = Between(copy, rival.front());
+      if (!parting.differs || parting.is_explained) continue;
+      if (parting.only_differs && HaveSameHash(copies_[copy], witness).is_no() &&
+          HasMajorityHash(rival.front())) {
+        return Suspicion::kOutvoted;
+      }
+      const auto& alarms = witness.corrupt_members;
+      const auto& own_alarms = copies_[copy].corrupt_members;
+      const std::uint64_t id = copies_[copy].member_id;
+      if (id != 0 && CountMembers(rival) >= CountMembers(history) &&
+          (compat::Contains(alarms, id) || compat::Contains(own_alarms, id)) &&
+          !HasCorruptAlarm(witness, copies_)) {
+        suspicion = Suspicion::kCorruptAlarm;
+      }
+    }
+    return suspicion;
+  }
+
+  bool Serves(const Numbers& history) const {
+    return std::ranges::any_of(history, [&](std::size_t copy) { return copies_[copy].serves; });
+  }
+
+  // Only the member that was restored may show that, and not those that have joined it since.
+  void ShareWithinHistories(const Numbers& one, const Numbers& other) {
+    const auto is_restore = [&](const Numbers& own, const Numbers& theirs) {
+      int balance = 0;
+      for (const std::size_t a : own) {
+        if (copies_[a].origin == LogOrigin::kRepair) return false;
+        for (const std::size_t b : theirs) {
+          if (Between(a, b).first.is_restore) ++balance;
+          if (Between(a, b).second.is_restore) --balance;
+        }
+      }
+      return balance > 0;
+    };
+    const bool is_first = is_restore(one, other);
+    const bool is_second = is_restore(other, one);
+    for (const std::size_t a : one) {
+      for (const std::size_t b : other) {
+        Parting& parting = standing(a).partings[b];
+        parting.first.is_restore = is_first;
+        parting.second.is_restore = is_second;
+        parting.first.serves = Serves(one);
+        parting.second.serves = Serves(other);
+        standing(b).partings[a] = parting.Reversed();
+      }
+    }
+  }
+
+  // Returns how many of the histories that could be kept are preferred to this one.
+  std::ptrdiff_t CountBetter(const Numbers& history, const std::vector<Numbers>& histories) const {
+    return std::ranges::count_if(histories, [&](const Numbers& rival) {
+      const Parting& parting = Between(rival.front(), history.front());
+      const bool is_outweighed_by_repair =
+          RepairLoss(rival.front()) > 0 && !parting.first.is_restore &&
+          Excess(parting.first.total_writes, RepairLoss(rival.front())) <=
+              parting.second.total_writes;
+      return IsCandidate(rival.front()) && IsFirstPreferred(parting) && !is_outweighed_by_repair;
+    });
+  }
+
+  bool IsCandidate(std::size_t copy) const {
+    return CanBeKept(copy) && standing(copy).writes > 0 &&
+           notes_.suspicions[copy] == Suspicion::kNone;
+  }
+
+  void OrderHistories(std::vector<Numbers>& histories) {
+    notes_.suspicions.resize(copies_.size());
+    for (const Numbers& history : histories) {
+      const Suspicion suspicion = FindSuspicion(history, histories);
+      for (const std::size_t copy : history) notes_.suspicions[copy] = suspicion;
+    }
+    for (std::size_t i = 0; i < histories.size(); ++i) {
+      for (std::size_t j = 0; j < i; ++j) ShareWithinHistories(histories[i], histories[j]);
+    }
+    std::vector<std::ptrdiff_t> better(copies_.size());
+    for (const Numbers& history : histories)
+      better[history.front()] = CountBetter(history, histories);
+    const auto weight = [&](const Numbers& history) {
+      const std::size_t best = history.front();
+      return std::tuple(CanBeKept(best), standing(best).writes > 0,
+                        -std::to_underlying(notes_.suspicions[best]), -better[best],
+                        Serves(history), Excess(standing(best).writes, RepairLoss(best)),
+                        !copies_[best].removed, CountMembers(history), copies_[best].damage.empty(),
+                        copies_[best].unreadable.empty());
+    };
+    // Labels break a tie, so that the order of the arguments does not matter.
+    std::ranges::stable_sort(histories, {}, [&](const Numbers& history) -> const std::string& {
+      return copies_[history.front()].label;
+    });
+    std::ranges::stable_sort(histories, std::greater(), weight);
+    result_.needs_choice =
+        std::ranges::any_of(histories | std::views::drop(1), [&](const Numbers& rival) {
+          return IsCandidate(rival.front()) &&
+                 NeedsChoice(Between(histories[0].front(), rival.front()));
+        });
+    notes_.is_tie = histories.size() > 1 && weight(histories[0]) == weight(histories[1]);
+    for (std::size_t number = 0; number < histories.size(); ++number) {
+      for (const std::size_t copy : histories[number]) {
+        standing(copy).history = number;
+        result_.ranking.push_back(copy);
+      }
+    }
+  }
+
+  Comparison& result_;
+  const std::vector<Copy>& copies_;
+  Numbers all_;
+  RankingNotes notes_;
+};
+
+}  // namespace
+
+std::vector<std::size_t> Comparison::History(std::size_t number) const {
+  Numbers history = ranking;
+  std::erase_if(history, [&](std::size_t copy) { return standings[copy].history != number; });
+  return history;
+}
+
+std::optional<CommonRevision> FindCommonRevision(const std::vector<Copy>& survivors) {
+  std::optional<CommonRevision> common;
+  std::size_t backends = 0;
+  for (const auto& survivor : survivors) {
+    if (!survivor.has_backend) continue;
+    ++backends;
+    if (!common) common = CommonRevision{survivor.revision, survivor.compact_revision};
+    common->revision = std::min(common->revision, survivor.revision);
+    common->compact_revision = std::max(common->compact_revision, survivor.compact_revision);
+  }
+  if (backends < 2 || common->compact_revision > common->revision) return std::nullopt;
+  return common;
+}
+
+Comparison Compare(std::vector<Copy> copies) {
+  Comparison comparison;
+  comparison.survivors = std::move(copies);
+  if (comparison.survivors.empty()) return comparison;
+  comparison.common = FindCommonRevision(comparison.survivors);
+  ExplainRanking(Ranker(comparison).Run(), comparison);
+  return comparison;
+}
+
+Status Judge(const Comparison& comparison) {
+  if (!comparison.divergence.empty()) {
+    return Fail(ErrorKind::kDataDamaged, "survivors-diverge",
+                "the survivors have diverged: " + comparison.divergence.front(),
+                "keep the data that you do not recover: `etcd-rescue deleted --from` can fetch "
+                "keys from it");
+  }
+  if (comparison.recommended) {
+    const Copy& best = comparison.survivors[*comparison.recommended];
+    const auto is_foreign = [&](const Copy& other) { return HaveOtherIds(best, other); };
+    if (std::ranges::none_of(comparison.survivors, is_foreign)) return {};
+    return Fail(ErrorKind::kRefused, "different-clusters",
+                "the survivors belong to different clusters since the restore",
+                "never start the old data again; `etcd-rescue rejoin` replaces it");
+  }
+  const std::string reason =
+      comparison.reasons.empty() ? std::string("nothing to compare") : comparison.reasons.front();
+  const bool damaged = std::none_of(comparison.survivors.begin(), comparison.survivors.end(),
+                                    [](const auto& survivor) { return survivor.usable(); });
+  return damaged ? Fail(ErrorKind::kDataDamaged, "no-survivor",
+                        "cannot recommend a survivor: " + reason, "restore from a backup")
+                 : Fail(ErrorKind::kRefused, "different-clusters",
+                        "cannot recommend a survivor: " + reason,
+                        "compare the survivors of one cluster at a time");
+}
+
+}  // namespace rescue::etcd

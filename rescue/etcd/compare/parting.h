@@ -1,0 +1,72 @@
+// Whether two copies have one history, and what each has that the other lacks. This is the one
+// comparison for directories, disks, backups, running members and reports. Pure.
+//
+// The evidence is the keys (key_match.h) and the Raft logs (log_match.h). Without the keys, as in a
+// report of an earlier release, a few sampled records and the hashes stand in for them.
+//
+// A copy that is far behind may share neither its last writes nor a WAL entry with the other. It
+// counts as lagging if they have a common past, nothing contradicts that, and the other has all its
+// later objects. Its count of writes then still includes those that could not be matched.
+#pragma once
+
+#include "rescue/etcd/compare/copy.h"
+#include "rescue/etcd/compare/key_loss.h"
+
+namespace rescue::etcd {
+
+// A number of writes, as far as it is known. A write is a request that took a revision.
+struct WriteCount {
+  std::uint64_t at_least = 0;
+  std::optional<std::uint64_t> at_most = 0;  // absent if there is no bound
+
+  static WriteCount Unknown() { return {.at_most = std::nullopt}; }
+  bool none() const { return at_most == 0U; }
+  bool operator==(const WriteCount&) const = default;
+};
+
+enum class Relation {
+  kUnknown,
+  kOneHistory,  // One only lacks the other's newest entries, so they can be members of one cluster.
+  kForked,      // by a rescue, a restore, a rollback, a new bootstrap or corruption
+};
+std::string_view Name(Relation relation);
+
+// What is lost by giving up one copy of a pair.
+struct OwnPart {
+  WriteCount writes = {};
+  std::optional<KeyLoss> keys = {};  // absent unless the keys of both are known
+  std::uint64_t total_writes = 0;    // in its whole history
+  bool only_lags = false;
+  // It was restored from a backup, and the other copy does not continue that restore.
+  bool is_restore = false;
+  bool serves = false;
+
+  bool none() const { return writes.none() || only_lags; }
+  // Whether it has, or may have, more than heartbeats.
+  bool matters() const { return !none() && (!keys || keys->any() || !keys->is_complete); }
+};
+
+struct Parting {
+  Relation relation = Relation::kUnknown;
+  bool is_explained = false;  // by the traces of a rescue or a restore, or by different cluster IDs
+  // They have different data at the same point, whether by a fork or by corruption.
+  bool differs = false;
+  bool only_differs = false;  // and nothing else shows a fork
+  bool has_common_past = false;
+  std::optional<std::uint64_t> different_number;  // KeyMatch::different
+  OwnPart first;
+  OwnPart second;
+
+  bool is_one_history() const { return relation == Relation::kOneHistory; }
+  Parting Reversed() const;
+};
+
+Parting FindParting(const Copy& first, const Copy& second);
+
+// The writes in a copy's whole history, with those that are only in its WAL.
+std::uint64_t CountWrites(const Copy& copy);
+
+// Unknown unless the two have hashes of the same revisions.
+Fact HaveSameHash(const Copy& a, const Copy& b);
+
+}  // namespace rescue::etcd
