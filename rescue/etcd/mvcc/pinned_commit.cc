@@ -39,6 +39,10 @@ Result<SavedRanges> SaveChangingPages(const ReadableFile& file, const bolt::Data
 
   SavedRanges saved;
   ASSIGN_OR_RETURN(saved[0], ReadExactly(file, 0, 2 * meta.page_size));
+  // etcd reuses the pages of the previous commit, which would then contradict this one.
+  bolt::Meta other = meta;
+  other.slot = 1 - meta.slot;
+  std::ranges::copy(bolt::EncodeMeta(other), &saved[0][other.slot == 0 ? 0 : meta.page_size]);
   for (std::uint64_t bytes = 0; !waiting.empty();) {
     const auto [number, tree] = waiting.back();
     waiting.pop_back();

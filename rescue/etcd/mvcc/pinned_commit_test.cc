@@ -3,6 +3,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "rescue/etcd/bolt/commit_testing.h"
+#include "rescue/etcd/bolt/meta.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/mvcc/history_testing.h"
 #include "tests/support/fixtures.h"
@@ -74,6 +75,8 @@ TEST_CASE("APinnedCommitOutlastsWritesUntilTheNextCompaction") {
     CHECK(bolt::testing::TryContentOf(*in_place.file) == content);
     CHECK(bolt::testing::CheckOf(*in_place.file).problems.empty());
   }
+  const auto metas = bolt::ReadMetas(*in_place.file).value();
+  CHECK(metas[0].value().root_page == metas[1].value().root_page);
   database.ScheduleCompaction();
   CHECK(FailsToBeRead(in_place));
   CHECK(bolt::testing::TryContentOf(*copied.file) == content);
