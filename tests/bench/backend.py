@@ -19,9 +19,9 @@ def program(name):
     return versions.program(versions.newest("3.5"), name)
 
 
-def provide(work, etcd, mib):
+def provide(work, etcd, mib, keys=0):
     """The data directory; made unless an earlier run left it. Its member is not alone, so that there is something to rescue."""
-    data_dir = os.path.join(work, "survivor-%d" % mib, "etcd")
+    data_dir = os.path.join(work, "survivor-%d%s" % (mib, "-%d" % keys if keys else ""), "etcd")
     if os.path.exists(os.path.join(os.path.dirname(data_dir), "complete")):
         return data_dir
     shutil.rmtree(os.path.dirname(data_dir), ignore_errors=True)
@@ -36,7 +36,10 @@ def provide(work, etcd, mib):
     server.start()
     server.wait_ready(60)
     client = EtcdClient(client_url, timeout=60)
-    fill(client, mib)
+    if keys:
+        fill_distinct(client, mib, keys)
+    else:
+        fill(client, mib)
     # Two peers that never start: the first leaves no quorum, so both in this order.
     client.member_add("http://127.0.0.1:%d" % (base + 2), learner=True)
     client.member_add("http://127.0.0.1:%d" % (base + 3))
@@ -44,6 +47,14 @@ def provide(work, etcd, mib):
     server.kill()
     open(os.path.join(os.path.dirname(data_dir), "complete"), "w").close()
     return data_dir
+
+
+def fill_distinct(client, mib, keys):
+    """Writes each key once, with values that give a database of about that size."""
+    value = b64(random.Random(SEED).randbytes(max(mib * MIB * 8 // 10 // keys - 100, 1)))
+    for start in range(0, keys, PUTS):
+        names = (b"/registry/configmaps/ns-%d/object-%07d" % (n % 16, n) for n in range(start, start + PUTS))
+        client.txn([], [{"requestPut": {"key": b64(name), "value": value}} for name in names])
 
 
 def fill(client, mib):

@@ -1,5 +1,6 @@
 #include "rescue/etcd/backup/copy.h"
 
+#include <condition_variable>
 #include <future>
 
 #include "rescue/etcd/backup/encryption_finder.h"
@@ -11,28 +12,102 @@ constexpr std::size_t kPiece = std::size_t{1} << 20;
 // Writing starts in pieces that a disk likes; each is a call.
 constexpr std::uint64_t kWriteBehind = std::uint64_t{8} << 20;
 
-// Puts the next piece, from `offset` on, into its place and into the buffer. Gives the count, 0 at
-// the end.
+// The copy stays this close to the hash, so that it is read back from the page cache.
+constexpr std::uint64_t kAheadOfHash = 32 * kMiB;
+
+// Hashes a file while it is being written. One thread does all of that: the kernel leaves
+// short-lived threads on the core that has started them.
+class TrailingHash {
+ public:
+  TrailingHash(const FileView& files, const std::string& path) : files_(files), path_(path) {}
+  TrailingHash(const TrailingHash&) = delete;
+  TrailingHash& operator=(const TrailingHash&) = delete;
+  ~TrailingHash() { Publish(kEnd); }
+
+  void Reach(std::uint64_t written) {
+    if (written < kWriteBehind) return;
+    if (!thread_.valid()) {
+      thread_ = std::async([this, copy = files_.Open(path_)] {
+        if (copy) Follow(**copy);
+      });
+    }
+    Publish(written);
+    // If the thread has failed or could not be started, Finish hashes the rest.
+    while (written > hashed_ + kAheadOfHash &&
+           thread_.wait_for(std::chrono::milliseconds(2)) == std::future_status::timeout) {
+    }
+  }
+
+  Result<Copied> Finish(std::uint64_t size) {
+    Publish(kEnd);
+    if (thread_.valid()) thread_.get();
+    ASSIGN_OR_RETURN(const auto copy, files_.Open(path_));
+    RETURN_IF_ERROR(HashUpTo(*copy, size));
+    return Copied{digest_.Finish(), encryption_.provider()};
+  }
+
+ private:
+  static constexpr std::uint64_t kEnd = ~std::uint64_t{0};
+
+  void Publish(std::uint64_t written) {
+    const std::scoped_lock lock(mutex_);
+    written_ = written;
+    has_more_.notify_one();
+  }
+
+  void Follow(const ReadableFile& copy) {
+    while (true) {
+      std::unique_lock lock(mutex_);
+      has_more_.wait(lock, [&] { return written_ > hashed_; });
+      const std::uint64_t end = written_;
+      lock.unlock();
+      if (end == kEnd || !HashUpTo(copy, end)) return;
+    }
+  }
+
+  Status HashUpTo(const ReadableFile& copy, std::uint64_t end) {
+    while (hashed_ < end) {
+      const auto piece = buffer_.bytes().first(std::min<std::uint64_t>(end - hashed_, kPiece));
+      ASSIGN_OR_RETURN(const std::size_t got, copy.ReadAt(hashed_, piece));
+      if (got != piece.size()) {
+        return Fail(ErrorKind::kOther, "io",
+                    fmt::format("verify the copy of the backup: it ends at byte {} instead of {}",
+                                hashed_ + got, end));
+      }
+      digest_.Update(piece);
+      encryption_.Look(piece);
+      hashed_ += got;
+    }
+    return {};
+  }
+
+  const FileView& files_;
+  const std::string& path_;
+  SnapshotDigest digest_;
+  EncryptionFinder encryption_;
+  ReadBuffer buffer_{kPiece};
+  std::atomic<std::uint64_t> hashed_ = 0;
+  std::mutex mutex_;
+  std::condition_variable has_more_;
+  std::uint64_t written_ = 0;
+  std::future<void> thread_;  // last, because it uses the others
+};
+
+// Writes the piece at `offset`, and may use the buffer for that. Returns its size, or 0 at the end.
 using NextPiece =
     std::function<Result<std::size_t>(std::uint64_t offset, std::span<std::byte> buffer)>;
 
 Result<Copied> CopyPieces(const NextPiece& next, FileSystem& files, const std::string& path,
                           const std::function<void(std::uint64_t)>& progress) {
-  SnapshotDigest digest;
-  EncryptionFinder encryption;
-  std::array buffers = {ReadBuffer(kPiece), ReadBuffer(kPiece)};
-  std::future<void> hashing;  // of the piece before; last, because it uses the others
+  TrailingHash hash(files, path);
+  ReadBuffer buffer(kPiece);
   std::uint64_t done = 0;
   std::uint64_t started = 0;
   while (true) {
-    std::ranges::swap(buffers[0], buffers[1]);
-    ASSIGN_OR_RETURN(const std::size_t got, next(done, buffers[0].bytes()));
-    if (hashing.valid()) hashing.get();
-    if (got == 0) return Copied{digest.Finish(), encryption.provider()};
-    const ByteView piece = buffers[0].bytes().first(got);
-    hashing = std::async([&digest, piece] { digest.Update(piece); });
-    encryption.Look(piece);
+    ASSIGN_OR_RETURN(const std::size_t got, next(done, buffer.bytes()));
+    if (got == 0) return hash.Finish(done);
     done += got;
+    hash.Reach(done);
     if (done - started >= kWriteBehind) {
       files.StartWriting(path, started, done - started);
       started = done;
@@ -56,19 +131,13 @@ Result<Copied> CopyHashed(ByteSource& source, FileSystem& files, const std::stri
 Result<Copied> CopyFileHashed(const ReadableFile& source, FileSystem& files,
                               const std::string& path,
                               const std::function<void(std::uint64_t)>& progress) {
-  ASSIGN_OR_RETURN(const auto copy, files.Open(path));
-  // What the kernel has copied is read back: the digest is that of the copy.
   const auto next = [&](std::uint64_t offset, std::span<std::byte> buffer) -> Result<std::size_t> {
     const auto copied =
         static_cast<std::size_t>(files.CopyRange(source, path, offset, buffer.size()));
     const auto rest = buffer.subspan(copied);
     ASSIGN_OR_RETURN(const std::size_t read, source.ReadAt(offset + copied, rest));
     RETURN_IF_ERROR(files.WriteAt(path, offset + copied, rest.first(read)));
-    ASSIGN_OR_RETURN(const std::size_t back, copy->ReadAt(offset, buffer.first(copied)));
-    if (back == copied) return copied + read;
-    return Fail(ErrorKind::kOther, "io",
-                fmt::format("verify the copy {}: it ends at byte {} instead of {}", Printable(path),
-                            offset + back, offset + copied));
+    return copied + read;
   };
   return CopyPieces(next, files, path, progress);
 }

@@ -1,5 +1,5 @@
-// Copies a backup's plain bytes into a file once, and hashes them meanwhile in a second thread: one
-// core copies while another hashes, the disk writes, and none waits for the others.
+// Copies a backup's plain bytes into a file, while a second thread reads them back and hashes them.
+// The digest is therefore that of what was written.
 #pragma once
 
 #include "rescue/common/base/base.h"
@@ -18,8 +18,7 @@ struct Copied : SnapshotDigest::Outcome {
 Result<Copied> CopyHashed(ByteSource& source, FileSystem& files, const std::string& path,
                           const std::function<void(std::uint64_t)>& progress = {});
 
-// The same for a file that is stored as it is. Where the kernel can copy by itself, the bytes are
-// hashed as they are read back from the copy, so that the digests are those of what was written.
+// The same for a file that is stored as it is. The kernel copies it, if it can.
 Result<Copied> CopyFileHashed(const ReadableFile& source, FileSystem& files,
                               const std::string& path,
                               const std::function<void(std::uint64_t)>& progress = {});
