@@ -156,7 +156,7 @@ Status Engine::Do(const ExamineTask& task, session::Observer& observer) {
   const SecretFrom* const secret = task.secret ? &*task.secret : nullptr;
   const auto request_for = [&](const Place& place) { return MakeRequest(place, secret); };
   has_several_places_ = task.places.size() > 1;
-  finished_.examined = Examine(task.places, request_for, observer);
+  finished_.examined = Examine(task.places, request_for, observer, task.backups);
   return {};
 }
 

@@ -33,6 +33,7 @@ struct ExamineTask {
   std::vector<Place> places;
   std::optional<SecretFrom> secret;
   bool replaces_keys = false;  // the earlier keys are forgotten first
+  std::vector<FoundBackup> backups = {};
 };
 // One run of the pipeline.
 struct RunTask {

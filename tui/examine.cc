@@ -3,6 +3,7 @@
 #include "rescue/repair/datadir/data_dir.h"
 #include "rescue/repair/report/answer.h"
 #include "rescue/repair/report/next_steps.h"
+#include "rescue/repair/session/find_ways.h"
 #include "rescue/repair/session/survivors.h"
 
 namespace rescue::tui {
@@ -102,23 +103,29 @@ bool IsBeyondRepair(const Examined& examined) {
   return kind == ErrorKind::kDataDamaged || kind == ErrorKind::kUsage;
 }
 
-// Returns nothing if the WAL of `newer` turns out not to continue the database of `base`.
-std::optional<Proposal> PlanOnBase(const Examined& newer, const Examined& base,
-                                   const RequestFor& request_for, session::Observer& observer) {
-  session::Request request = request_for(newer.place);
+session::Request RequestToRestore(const Examined& examined, std::string from,
+                                  const RequestFor& request_for) {
+  session::Request request = request_for(examined.place);
   request.command = session::Command::kPlan;
   session::ChangeRequest& change = request.change;
-  change.backup.from = base.place.Name();
+  change.backup.from = std::move(from);
   change.recommend = true;
   change.options.strategy = etcd::Strategy::kRestore;
   change.options.accept_loss = true;  // The Confirm screen states it, and asks for its acceptance.
-  change.options = WithAlarmsCured(change.options, newer);
+  change.options = WithAlarmsCured(change.options, examined);
+  return request;
+}
+
+// Returns nothing if the WAL of `newer` turns out not to continue the database of `base`.
+std::optional<Proposal> PlanOnBase(const Examined& newer, const Examined& base,
+                                   const RequestFor& request_for, session::Observer& observer) {
+  const session::Request request = RequestToRestore(newer, base.place.Name(), request_for);
   session::Outcome outcome;
   if (!RunOnBase(request, request_for(base.place), observer, outcome) || outcome.apply_refusal) {
     return std::nullopt;
   }
   if (outcome.plan->carried_entries == 0 && !outcome.plan->loss.none()) return std::nullopt;
-  Proposal proposal = MakeProposal(change, std::move(outcome));
+  Proposal proposal = MakeProposal(request.change, std::move(outcome));
   proposal.base = base.place;
   return proposal;
 }
@@ -140,6 +147,68 @@ void ProposeBases(std::vector<Examined>& all, const RequestFor& request_for,
       // Later comparisons must not count on a replay that has failed.
       all[i].data.is_log_intact = false;
     }
+  }
+}
+
+// A backup that cannot be opened, or is another cluster's, is no way out by itself.
+std::vector<etcd::WayOut> FindWaysOnDisk(const Examined& examined, const datadir::Target& target) {
+  std::map<std::string, Result<session::OpenBackups>> disks;
+  std::vector<backup::Source> sources;
+  for (const FoundBackup& found : examined.backups) {
+    if (session::AreStrangers(examined.known_to_node, found.members)) continue;
+    const FileView* files = target.volume;
+    if (found.disk != examined.place.disk) {
+      session::BackupOptions options;
+      options.from = found.disk;
+      if (!disks.contains(found.disk))
+        disks.emplace(found.disk, session::OpenBackups::Open(options, /*live=*/nullptr));
+      if (!disks.at(found.disk)) continue;
+      files = &disks.at(found.disk)->files();
+    }
+    auto source =
+        backup::OpenSource(*files, found.path.substr(1), found.From(examined.place.disk), {});
+    if (source) sources.push_back(*std::move(source));
+  }
+  return session::FindWaysOut(target, examined.look.findings.get(), std::move(sources))
+      .value_or(std::vector<etcd::WayOut>());
+}
+
+// Orders the backups, and proposes one if it loses less than the member's own repair.
+void WeighBackups(Examined& examined, const RequestFor& request_for, session::Observer& observer) {
+  std::vector<etcd::WayOut> ways;
+  session::Request look = request_for(examined.place);
+  look.command = session::Command::kReadOnlyTask;
+  if (look.disk) look.disk->may_be_emptied = look.disk->reads_corrupt_sectors = true;
+  look.look = [&](const datadir::Target& target) {
+    ways = FindWaysOnDisk(examined, target);
+    return std::string("the backups were compared");
+  };
+  session::Outcome looked;
+  (void)session::Run(look, observer, looked);
+  std::ranges::stable_sort(examined.backups, {}, [&](const FoundBackup& found) {
+    return std::ranges::find(ways, found.From(examined.place.disk), &etcd::WayOut::source);
+  });
+  const auto may_be_latest = [](const etcd::WayOut& way) {
+    return way.kind == etcd::WayOut::Kind::kRestore && !way.lacks_saved_writes;
+  };
+  examined.has_latest_backup =
+      examined.backups.size() == 1 || std::ranges::count_if(ways, may_be_latest) == 1;
+
+  const auto& own = examined.proposal;
+  if (own ? own->base || own->outcome.nothing_to_do() : !IsBeyondRepair(examined)) return;
+  for (const etcd::WayOut& way : ways) {
+    if (way.kind == etcd::WayOut::Kind::kRepair || way.gives_up_objects) return;
+    if (!way.is_related) continue;
+    const session::Request request = RequestToRestore(examined, way.source, request_for);
+    session::Outcome outcome;
+    if (!session::Run(request, observer, outcome) || outcome.apply_refusal) continue;
+    if (outcome.plan->loss.none()) {
+      examined.data.repair_loss = 0;
+      examined.data.is_beyond_repair = false;
+    }
+    examined.proposal = MakeProposal(request.change, std::move(outcome));
+    examined.status = {};
+    return;
   }
 }
 
@@ -190,7 +259,8 @@ Status RunOnBase(session::Request request, session::Request base, session::Obser
 }
 
 std::vector<Examined> Examine(const std::vector<Place>& places, const RequestFor& request_for,
-                              session::Observer& observer) {
+                              session::Observer& observer,
+                              const std::vector<FoundBackup>& backups) {
   std::vector<Examined> all;
   for (const Place& place : places) {
     Examined examined = ExamineOne(place, request_for, observer);
@@ -200,6 +270,13 @@ std::vector<Examined> Examine(const std::vector<Place>& places, const RequestFor
   AddHashes(all, request_for, observer);
   for (Examined& examined : all) examined.data.is_beyond_repair = IsBeyondRepair(examined);
   ProposeBases(all, request_for, observer);
+  for (Examined& examined : all) {
+    for (const FoundBackup& found : backups) {
+      if (!compat::Contains(examined.backups, found)) examined.backups.push_back(found);
+    }
+    if (!examined.backups.empty() && !examined.is_locked())
+      WeighBackups(examined, request_for, observer);
+  }
   return all;
 }
 

@@ -37,7 +37,8 @@ struct Examined : session::MemberCopy {
   Status status;          // an error says why there is no proposal
   std::optional<Proposal> proposal;
   session::MemberList known_to_node;  // also if the disk has no data
-  std::vector<FoundBackup> backups;   // on the disk itself
+  std::vector<FoundBackup> backups;   // on the disk itself and on the others, best first
+  bool has_latest_backup = true;      // Otherwise their contents do not show which one that is.
 
   bool is_locked() const { return !status && status.error().kind == ErrorKind::kCannotUnlock; }
   bool is_empty() const { return !status && session::MeansNoData(status.error()); }
@@ -68,6 +69,7 @@ Status RunOnBase(session::Request request, session::Request base, session::Obser
 // A place that cannot be opened has the reason in its status. Disks that lead to the same volume
 // are returned once.
 std::vector<Examined> Examine(const std::vector<Place>& places, const RequestFor& request_for,
-                              session::Observer& observer);
+                              session::Observer& observer,
+                              const std::vector<FoundBackup>& backups = {});
 
 }  // namespace rescue::tui

@@ -70,11 +70,6 @@ bool HasTooManyFiles(const FileView& files) {
   return false;
 }
 
-std::vector<FoundBackup> NewestFirst(std::vector<FoundBackup> found) {
-  std::ranges::stable_sort(found, std::greater(), &FoundBackup::made);
-  return found;
-}
-
 bool MayHoldBackups(const disk::FoundDisk& disk) {
   const bool is_mountable = disk.inside.kind == disk::ContentKind::kFileSystem ||
                             disk.content == "vfat" || disk.content == "iso9660";
@@ -87,7 +82,7 @@ bool MayHoldBackups(const disk::FoundDisk& disk) {
 std::vector<FoundBackup> FindBackupsOnNode(const FileView& files, const std::string& disk) {
   std::vector<FoundBackup> found;
   for (const char* const directory : kBackupDirectories) AddBackups(files, directory, disk, found);
-  return NewestFirst(std::move(found));
+  return found;
 }
 
 std::vector<FoundBackup> FindBackupsIn(const FileView& files, const std::string& disk) {
@@ -95,7 +90,7 @@ std::vector<FoundBackup> FindBackupsIn(const FileView& files, const std::string&
   if (is_root || HasTooManyFiles(files)) return FindBackupsOnNode(files, disk);
   std::vector<FoundBackup> found;
   AddBackups(files, "", disk, found);
-  return NewestFirst(std::move(found));
+  return found;
 }
 
 std::vector<FoundBackup> FindBackups(const std::vector<disk::FoundDisk>& disks) {
@@ -107,7 +102,7 @@ std::vector<FoundBackup> FindBackups(const std::vector<disk::FoundDisk>& disks) 
     const auto open = session::OpenBackups::Open(options, /*live=*/nullptr);
     if (open) std::ranges::move(FindBackupsIn(open->files(), disk.path), std::back_inserter(found));
   }
-  return NewestFirst(std::move(found));
+  return found;
 }
 
 bool AreOfSeveralClusters(const std::vector<FoundBackup>& backups) {

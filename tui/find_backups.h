@@ -16,10 +16,14 @@ struct FoundBackup {
   bool is_directory = false;         // of full and delta snapshots
   session::MemberList members = {};  // empty if they are not known
 
+  // The value of --from for a restore onto this disk.
+  std::string From(const std::string& target) const {
+    return disk == target ? path : disk + ":" + path;
+  }
   bool operator==(const FoundBackup&) const = default;
 };
 
-// Searches the disks that hold no etcd data. The newest backup comes first.
+// Searches the disks that hold no etcd data.
 std::vector<FoundBackup> FindBackups(const std::vector<disk::FoundDisk>& disks);
 
 // Searches all of a disk for backups, unless it is a node's root or has very many files.

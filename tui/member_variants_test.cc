@@ -112,8 +112,13 @@ void MakeVariant(const std::string& name, const fs::path& directory) {
   } else if (name == "third") {
     GiveToMember(directory, "000002");
   } else if (name.starts_with("older-rescued")) {
+    const auto recorded = fs::last_write_time(directory / etcd::kBackendPath);
     RescueByMistake(directory);
     if (name.ends_with("used")) RewriteWal(directory, AppendWrites);
+    // A screen shows the time of the last change.
+    for (const auto& file : fs::recursive_directory_iterator(directory)) {
+      if (name.ends_with("used")) fs::last_write_time(file, recorded + std::chrono::hours(1));
+    }
   }
 }
 

@@ -90,17 +90,18 @@ Page RestoreTargetPage(const Model& model) {
 Page BackupsPage(const Model& model) {
   Page page = Blank(model);
   const Examined& chosen = model.chosen();
-  std::vector<FoundBackup> backups = model.backups;
-  for (const FoundBackup& own : chosen.backups) {
-    if (!compat::Contains(backups, own)) backups.push_back(own);
+  std::vector<FoundBackup> backups = chosen.backups;
+  for (const FoundBackup& other : model.backups) {
+    if (!compat::Contains(backups, other)) backups.push_back(other);
   }
   const auto is_stranger = [&](const FoundBackup& backup) {
     return session::AreStrangers(chosen.known_to_node, backup.members);
   };
-  std::ranges::stable_sort(backups, std::greater(), &FoundBackup::made);
+
   std::ranges::stable_partition(backups, std::not_fn(is_stranger));
   const bool has_strangers = std::ranges::any_of(backups, is_stranger);
-  const bool has_no_default = has_strangers || AreOfSeveralClusters(backups);
+  const bool has_no_default =
+      has_strangers || !chosen.has_latest_backup || AreOfSeveralClusters(backups);
   page.Say(fmt::format("The backup is restored onto {}. The existing files are kept.",
                        chosen.place.Name()));
   if (backups.empty() && UsesDisks(model)) {
@@ -111,7 +112,7 @@ Page BackupsPage(const Model& model) {
   }
   if (has_no_default) {
     page.Say(has_strangers ? "A backup lists only members that are unknown to this node."
-                           : "These backups belong to different clusters.",
+                           : "These backups may belong to different clusters.",
              Style::kWarn);
   }
   page.view.question = "Which backup do you want to restore?";
@@ -119,8 +120,7 @@ Page BackupsPage(const Model& model) {
   // It comes first, so that the list is in sight however long it is.
   if (has_no_default) AddLeave(model, page, ", and restore nothing");
   for (const FoundBackup& backup : backups) {
-    const std::string from =
-        backup.disk == chosen.place.disk ? backup.path : backup.disk + ":" + backup.path;
+    const std::string from = backup.From(chosen.place.disk);
     page.Add(DescribeBackup(backup, has_no_default, is_stranger(backup)), [from](Model& m) {
       BeginRestore(m, from);
       return StartPlanning(m);

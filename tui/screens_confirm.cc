@@ -4,6 +4,7 @@
 #include "rescue/repair/report/answer.h"
 #include "rescue/repair/report/compaction_text.h"
 #include "rescue/repair/report/next_steps.h"
+#include "rescue/repair/report/plan_summary.h"
 #include "tui/screens.h"
 
 namespace rescue::tui {
@@ -35,7 +36,7 @@ std::vector<std::string> AllLosses(const Model& model) {
   const session::Outcome& outcome = model.proposal->outcome;
   std::vector<std::string> losses = LossesBeside(model, outcome);
   std::ranges::move(LossesOf(outcome), std::back_inserter(losses));
-  std::ranges::copy(outcome.members.left_behind, std::back_inserter(losses));
+  std::ranges::copy(outcome.plan->left_behind, std::back_inserter(losses));
   for (const session::Outcome& other : outcome.others) {
     for (const std::string& loss : LossesOf(other)) {
       losses.push_back(fmt::format("of {}: {}", causes::NameOf(other.plan->survivor), loss));
@@ -70,9 +71,11 @@ void SayWhatIsKept(const Model& model, Page& page) {
         Labelled("Database", fmt::format("is copied from {}, which stays as it is", base->Name())));
   } else if (outcome.backup) {
     const std::string made = FormatTime(outcome.backup->at, "%F %H:%M UTC");
-    page.Say(Labelled("Backup", fmt::format("{}, revision {}{}", model.proposal->change.backup.from,
-                                            outcome.backup->revision,
-                                            outcome.backup->at == 0 ? "" : ", made " + made)));
+    page.Say(Labelled(
+        "Backup",
+        fmt::format("{}, revision {}{}{}", model.proposal->change.backup.from,
+                    outcome.backup->revision, outcome.backup->at == 0 ? "" : ", made " + made,
+                    report::DescribeReplay(outcome))));
   }
   if (!plan.loss.none()) return;
   if (plan.at_risk.empty()) return SayAll("At risk", WithoutOptions(plan.lost), Style::kWarn, page);
@@ -131,7 +134,7 @@ void SayWarnings(const Model& model, Page& page) {
   if (!outcome.members.is_member_running) std::erase(warnings, outcome.members.warning);
   // These are among the first lines.
   std::erase(warnings, session::StrangersWarning(outcome));
-  for (const std::string& line : outcome.members.left_behind) std::erase(warnings, line);
+  for (const std::string& line : outcome.plan->left_behind) std::erase(warnings, line);
   if (report::IsFull(outcome))
     warnings.emplace_back("etcd will refuse writes until space is freed");
   if (!outcome.host.kind->procedures.undone_by.empty()) {

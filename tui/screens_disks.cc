@@ -248,7 +248,7 @@ Effects ExamineMarked(Model& model, std::optional<SecretFrom> secret, std::strin
       secret && model.wants_backup && std::exchange(model.is_key_restricted, false);
   if (replaces_keys) model.unlocked.clear();
   return Start(model, TaskKind::kExamine, std::move(received),
-               ExamineTask{std::move(places), std::move(secret), replaces_keys});
+               ExamineTask{std::move(places), std::move(secret), replaces_keys, model.backups});
 }
 
 std::vector<disk::FoundDisk> OtherDisks(const Model& model) {

@@ -380,7 +380,10 @@ void ShowEachLoses(const Model& model, Page& page) {
   page.Say("No copy has all writes, so each choice loses some.", Style::kStrong);
   page.view.question = "Which data do you want to keep?";
   for (const etcd::Choice& choice : model.assessment.choices) {
-    page.Add(Choice{Capitalized(choice.text)}, [kept = choice.kept](Model& m) {
+    Choice item{Capitalized(choice.text)};
+    if (const std::string& last = model.examined[choice.kept].data.last_change; !last.empty())
+      item.details = {Text(last)};
+    page.Add(std::move(item), [kept = choice.kept](Model& m) {
       m.preference.kept = kept;
       return ShowSituation(m);
     });

@@ -148,7 +148,7 @@ class Planner {
     } else if (!with_better_copy.empty()) {
       AskToPutBack(*with_better_copy.front());
     } else if (plan_.comparison.needs_choice && !is_chosen_ && !plan_.choices.empty()) {
-      plan_.summary = "Only one of these histories can be kept, and you have to choose.";
+      plan_.summary = etcd::kChooseHistory;
       plan_.needs_choice = true;
       plan_.kept.clear();
     } else if (intact.empty() ? ready.empty() : !IsMajority(ready)) {
@@ -279,7 +279,8 @@ class Planner {
   bool NeedsConsentToReplace(const NodeReport* node) const {
     if (history_.empty() || !node->member.has_data || !node->member.is_repairable) return false;
     const etcd::Parting& parting = plan_.comparison.Between(NumberOf(node), NumberOf(best_));
-    return etcd::IsFirstPreferred(parting) || (parting.first.keys && parting.first.keys->any());
+    return parting.first.may_be_restore || etcd::HasObjectsToLose(parting).is_yes() ||
+           (parting.first.keys && parting.first.keys->any());
   }
 
   Steps Replace(const Nodes& nodes) {
@@ -321,8 +322,11 @@ class Planner {
 
   void Start(const Nodes& intact) {
     const Members members = MembersOf(intact);
+    const std::string verdict = plan_.comparison.needs_choice
+                                    ? "The data of " + plan_.kept + " is kept"
+                                    : "No rescue is needed";
     plan_.summary =
-        fmt::format("No rescue is needed: {} {} intact, and {} quorum.", NamesOf(members),
+        fmt::format("{}: {} {} intact, and {} quorum.", verdict, NamesOf(members),
                     Plural(members.size(), "is", "are"), Plural(members.size(), "has", "have"));
     const Nodes outsiders = Outsiders();
     StateLossOfOtherCopies();
@@ -356,7 +360,7 @@ class Planner {
   std::string ExplainChoice() const {
     if (history_.empty()) return "No member has usable data, so a backup has to be restored.";
     const std::string best = NameOfNode(*best_);
-    return NumberOf(best_) == plan_.comparison.ranking.front()
+    return NumberOf(best_) == plan_.comparison.ranking.front() && !plan_.comparison.needs_choice
                ? fmt::format("{} has the best copy, and has to be recovered.", best)
                : fmt::format("To keep the data of {}, that member has to be recovered.", best);
   }

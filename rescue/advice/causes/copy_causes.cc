@@ -16,7 +16,7 @@ Steps WhileStopped(const Situation& s, const Steps& moves) {
 // These commands ask for no consent, so their heading states the loss.
 Steps PutBack(const Situation& s, const BetterLocalCopy& better) {
   Steps steps = WhileStopped(s, better.copy->put_back);
-  if (better.given_up.none()) return steps;
+  if (better.given_up.none() && !better.given_up.loses_deleted()) return steps;
   steps.insert(steps.begin(), Heading("put it back, which loses " +
                                       etcd::DescribeLoss(better.given_up, "that copy")));
   return steps;
@@ -68,12 +68,12 @@ Detected BetterCopy(const Situation& s) {
     return cause;
   }
   cause.steps = PutBack(s, *better);
-  if (!better->given_up.matters()) return cause;
+  if (better->rival.empty()) return cause;
   cause.summary = fmt::format(
       "{} has other data in a directory that was set aside, and only one can be kept.", s.name);
-  cause.question = fmt::format("do you want the data in {} instead of the current data?", label);
-  cause.if_yes =
-      std::exchange(cause.steps, Say("to keep the current data, move that copy to another place"));
+  cause.question = fmt::format("do you want the data in {} instead of {}?", label, better->rival);
+  cause.if_yes = std::exchange(
+      cause.steps, Say(fmt::format("to keep {}, move {} to another place", better->rival, label)));
   return cause;
 }
 
@@ -103,8 +103,8 @@ Detected RemovedMemberReturned(const Situation& s) {
     const bool is_up = other.reach > Reach::kDown || compat::Contains(s.stopped, other.member);
     if (!s.WasRemovedByRescue(other) || !is_up) continue;
     const Balance& weighed = s.WeighAgainst(other);
-    if (s.data.summary.origin == etcd::LogOrigin::kRestore) {
-      // A restore stands, unless the old cluster has gone on with a quorum of its own.
+    if (s.data.summary.replaced_cluster) {
+      // Our own restore stands, unless the old cluster has gone on with a quorum of its own.
       if (other.reach != Reach::kHasLeader || weighed.parting.second.total_writes == 0) continue;
       return WithComparison(
           s,

@@ -112,6 +112,7 @@ TEST_CASE("AnIntactCopyOnThisMachineIsTheBaseForACorruptDatabase") {
   corrupt.is_corrupt = true;
   Observations seen = WorldWith({.disk = corrupt, .aside = MemberWith(6)}).SeenFrom(0);
   seen.data.summary.repair_loss = 2;
+  seen.data.repair.loss = "up to 2 writes";
   seen.copies.front().path = "/old";
   CHECK(TextOf(Diagnose(seen).first().steps) == "etcd-rescue apply /data --from /old/snap/db");
 }

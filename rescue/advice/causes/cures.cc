@@ -5,6 +5,7 @@
 #include "rescue/advice/causes/may_apply.h"
 #include "rescue/advice/causes/rejoin_facts.h"
 #include "rescue/common/base/step_list.h"
+#include "rescue/etcd/compare/ways_out.h"
 
 namespace rescue::causes {
 namespace {
@@ -19,6 +20,18 @@ StepCommand IntoReport(StepCommand diagnose, std::string file) {
   diagnose.options.push_back({"--json"});
   diagnose.output = std::move(file);
   return diagnose;
+}
+
+// A diagnosis has read no backup, so that way comes last. A repair counts unless it is known to fail.
+etcd::WayOut FindBestWayOut(const Situation& s) {
+  std::optional<etcd::OwnRepair> repair;
+  if (s.has_data() && !s.data.repair.is_possible.is_no()) repair = {.loss = s.data.repair.loss};
+  std::vector<etcd::OtherSource> sources = {
+      {.label = "BACKUP", .loss = "all writes after the backup"}};
+  if (const OtherCopy* const base = FindBaseCopy(s)) {
+    sources.push_back({.label = base->path + "/snap/db", .is_member = true, .replays_wal = true});
+  }
+  return etcd::ListWaysOut(repair, sources).front();
 }
 
 // Replaces the cure by the way past a refusal.
@@ -73,12 +86,14 @@ Cause WithInquiry(const Situation& s, Cause cause, std::string question) {
 
 Cause WithApply(const Situation& s, Cause cause) {
   const Repair& repair = s.data.repair;
-  const bool restores = !s.has_data() || repair.is_possible.is_no();
-  const auto permit = MayApply(s, {.restores_backup = restores || FindBaseCopy(s) != nullptr,
-                                   .compacts = s.data.alarms.no_space});
+  const etcd::WayOut way = FindBestWayOut(s);
+  const bool restores = way.kind != etcd::WayOut::Kind::kRepair;
+  const auto permit =
+      MayApply(s, {.restores_backup = restores, .compacts = s.data.alarms.no_space});
   if (!permit) return WithRefusal(std::move(cause), permit.error());
-  if (const OtherCopy* const base = FindBaseCopy(s)) {
-    cause.note = Say(fmt::format("this WAL continues the intact database in {}", base->data.label));
+  if (way.kind == etcd::WayOut::Kind::kRepairOnBase) {
+    cause.note = Say(
+        fmt::format("this WAL continues the intact database in {}", FindBaseCopy(s)->data.label));
   } else if (restores && s.has_data()) {
     cause.note = Say("this data cannot be repaired: restore a backup, or recover another member");
   }
@@ -257,18 +272,18 @@ Steps ConfirmedStop(const Situation& s) {
 Steps ApplySteps(const Situation& s) {
   if (!s.has_data() && s.MayUseOtherDirectory()) return {};
   const Repair& repair = s.data.repair;
-  const bool restores = !s.has_data() || repair.is_possible.is_no();
+  const etcd::WayOut way = FindBestWayOut(s);
+  const bool restores = way.kind != etcd::WayOut::Kind::kRepair;
   // apply takes over only from an etcd that waits for lost members, or that keeps crashing.
   const bool stays = s.responds() || (s.process.is_running && s.self.reach == Reach::kNoAnswer);
   // It also refuses beside a connection to a member, which can outlast that member's machine.
   const bool has_dead_connection =
       s.process.is_connected.is_yes() && Joined({s.leading, s.split, s.foreign, s.waiting}).empty();
-  const OtherCopy* const base = FindBaseCopy(s);
-  const bool must_stop = stays && (restores || base != nullptr || repair.needs_stopped_etcd ||
-                                   s.voters == 1 || has_dead_connection);
+  const bool must_stop =
+      stays && (restores || repair.needs_stopped_etcd || s.voters == 1 || has_dead_connection);
   Steps steps = must_stop ? s.commands.stop : Steps();
-  if (base != nullptr) {
-    const CommandOption from[] = {{"--from", base->path + "/snap/db"}};
+  if (way.kind == etcd::WayOut::Kind::kRepairOnBase) {
+    const CommandOption from[] = {{"--from", way.source}};
     steps.push_back(OwnCommand(s, Action::kApply, from));
     return steps;
   }
@@ -331,6 +346,11 @@ Cause WithComparison(const Situation& s, Cause cause) {
   cause.cure = Cure::kManual;
   cause.note = Say(fmt::format("if {} lost for good, stop etcd on {} and recover the best copy",
                                condition, NamesOf(up)));
+  // Stopping a member elects a new leader, which may overwrite this copy before anybody has chosen.
+  if (lost.empty() && s.home != nullptr && s.WeighAgainst(*s.home).has_more.is_yes() &&
+      s.WeighAgainst(*s.home).has_fewer.is_yes()) {
+    cause.note = Say("each history has data that the other lacks, so you have to choose one");
+  }
   cause.steps = ComparisonSteps(Joined({up, WithDisks(s.not_asked)}), s.name,
                                 OwnCommand(s, Action::kDiagnose).command);
   return cause;

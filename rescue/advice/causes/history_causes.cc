@@ -178,7 +178,7 @@ Detected ClusterIdMismatch(const Situation& s) {
   } else if (other.reach != Reach::kHasLeader) {
     return WithStray(s, other, std::move(cause));
   }
-  if (other.reach == Reach::kHasLeader && s.WeighAgainst(other).parting.second.is_restore) {
+  if (other.reach == Reach::kHasLeader && s.WeighAgainst(other).parting.second.may_be_restore) {
     return WithRestoredCluster(s, other, std::move(cause));
   }
   // Starting this member could bring up a second cluster beside the one that serves.
@@ -198,13 +198,16 @@ Detected MembersDiverged(const Situation& s) {
   }
   const Balance& balance = s.WeighAgainst(*s.home);
   const etcd::Parting& parting = balance.parting;
-  if (balance.has_forked() && parting.second.is_restore && !s.serves) {
-    return WithRejoin(
-        s,
-        {.summary = fmt::format("{} has the data from before its cluster was restored.", s.name),
-         .evidence = "it must not run on that data, which could overwrite the restored cluster"});
+  if (balance.has_forked() && parting.second.may_be_restore && !s.serves) {
+    Cause cause{
+        .summary =
+            fmt::format("{} seems to have data from before a restore of its cluster.", s.name),
+        .evidence = "it must not run on that data, which could overwrite the restored cluster"};
+    if (!balance.has_more.is_yes()) return WithRejoin(s, std::move(cause));
+    AddBalance(s, *s.home, cause);
+    return WithRestoredCluster(s, *s.home, std::move(cause));
   }
-  if (balance.has_forked() && !parting.only_differs && !parting.first.is_restore &&
+  if (balance.has_forked() && !parting.only_differs && !parting.first.may_be_restore &&
       balance.has_more.is_yes()) {
     return WithRejoin(
         s, {.summary = fmt::format("{} has writes that its cluster lacks.", s.name),

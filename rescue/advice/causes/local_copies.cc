@@ -19,18 +19,20 @@ std::optional<etcd::KeySpaceHash> HashOf(const MemberState& member) {
                             member.hash->compact_revision};
 }
 
-// Whether the current data, which is the first copy, should give way to one that was set aside.
-bool ShouldGiveWay(const etcd::Copy& own, const OtherCopy& other, const etcd::Parting& parting) {
+// Whether the current data, which is the first copy, may have to give way to one that was set aside.
+bool MayGiveWay(const etcd::Copy& own, const OtherCopy& other, const etcd::Parting& parting) {
   if (parting.first.total_writes == 0) return true;
-  if (parting.relation == etcd::Relation::kUnknown || parting.first.is_restore) return false;
-  // A cluster that works on an earlier state of that copy was restored to it on purpose.
+  const bool may_be_unrelated =
+      parting.relation == etcd::Relation::kUnknown && !parting.first.may_be_restore;
+  if (may_be_unrelated || own.replaced_cluster) return false;
+  // A cluster that serves needs no step. The note on the copy names what it has.
   if (own.serves && parting.has_common_past) return false;
   // A directory beside this one may hold another etcd, such as the one for events.
   if (other.is_outside && own.cluster_id != other.data.cluster_id && !parting.has_common_past &&
       own.serves && parting.first.matters()) {
     return false;
   }
-  return etcd::HasMoreToLose(parting.second, parting.first);
+  return etcd::HasObjectsToLose(parting.Reversed()).is_yes();
 }
 
 }  // namespace
@@ -63,15 +65,14 @@ Balance Weigh(etcd::Copy own, const MemberState& other) {
   const bool is_same_cluster = other.cluster_id == own.cluster_id && other.member.id != 0;
   if (own.revision > 1 && is_same_cluster && !theirs.keys) own.unapplied_writes = 0;
   const etcd::Parting parting = etcd::FindParting(own, theirs);
-  const etcd::Parting reversed = parting.Reversed();
-  const bool has_more =
-      own.usable() && (reversed.first.is_restore ? !etcd::DoesRestoreStand(reversed)
-                                                 : etcd::IsFirstPreferred(parting));
-  const bool has_fewer =
-      parting.first.is_restore
-          ? !etcd::DoesRestoreStand(parting)
-          : etcd::IsFirstPreferred(reversed) ||
-                (!has_more && parting.second.total_writes > parting.first.total_writes);
+  const bool has_objects_there = etcd::HasObjectsToLose(parting.Reversed()).is_yes();
+  // Records that differ within one history are corrupt, and the majority's hash decides.
+  const bool has_more = own.usable() && etcd::HasObjectsToLose(parting).is_yes() &&
+                        !(parting.only_differs && has_objects_there);
+  const bool has_fewer = parting.first.is_restore
+                             ? !etcd::DoesRestoreStand(parting)
+                             : has_objects_there || (!has_more && parting.second.total_writes >
+                                                                      parting.first.total_writes);
   return {.parting = parting,
           .has_more = Fact::Observed(has_more),
           .has_fewer = Fact::Observed(has_fewer),
@@ -93,22 +94,31 @@ std::optional<BetterLocalCopy> FindBetterCopy(const Observations& seen, bool is_
     if (!serves && home != nullptr && !Weigh(copy.data, *home).has_more.is_yes()) continue;
     const etcd::Parting parting = etcd::FindParting(own, copy.data);
     const bool may_lose_less = own.repair_loss.value_or(0) > 0 && parting.is_one_history();
-    if (has_nothing || may_lose_less || ShouldGiveWay(own, copy, parting))
-      candidates.push_back(&copy);
+    if (has_nothing || may_lose_less || MayGiveWay(own, copy, parting)) candidates.push_back(&copy);
   }
   if (candidates.empty()) return std::nullopt;
   const etcd::Comparison all = CompareWithOwn(seen, candidates);
-  const std::size_t best = all.ranking.front();
+  const std::size_t first = all.ranking.front();
+  const std::size_t second = all.needs_choice ? all.History(1).front() : 0;
+  const std::size_t best = first != 0 ? first : second;
+  const std::size_t rival =
+      first != 0 && (has_nothing || all.standings[0].writes == 0) ? second : 0;
   const etcd::Copy& data = all.survivors[best];
   if (best == 0 || !data.usable() || data.is_beyond_repair || all.standings[best].writes == 0) {
     return std::nullopt;
   }
-  std::string balance = etcd::DescribeBothChoices(all.Between(best, 0), data.label, own.label);
+  std::string balance =
+      etcd::DescribeBothChoices(all.Between(best, rival), data.label, all.survivors[rival].label);
   if (!serves && home != nullptr) {
     balance = fmt::format("{}: {}", data.label, Weigh(data, *home).text);
   }
+  const bool is_usable = !has_nothing && all.standings[0].writes > 0;
+  const bool needs_choice =
+      all.needs_choice ||
+      (is_usable && (!all.Between(best, 0).is_one_history() || all.Lost(best, 0).matters()));
   return BetterLocalCopy{candidates[best - 1], all.standings[best].writes,
-                         has_nothing ? etcd::OwnPart() : all.Lost(best, 0), std::move(balance)};
+                         has_nothing ? etcd::OwnPart() : all.Lost(best, 0), std::move(balance),
+                         needs_choice ? all.survivors[rival].label : ""};
 }
 
 const OtherCopy* FindBaseCopy(const Observations& seen) {

@@ -25,6 +25,7 @@ struct BetterLocalCopy {
   std::uint64_t writes = 0;
   etcd::OwnPart given_up = {};  // what only the current data has
   std::string balance = {};
+  std::string rival = {};  // the other choice; empty if there is nothing to choose
 };
 
 // `home` is a member of the working cluster that this one would join, or null.

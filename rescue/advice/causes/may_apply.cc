@@ -115,7 +115,7 @@ Status CheckClusterAgainstBackup(const Situation& s, const RunningMembers& runni
   if (!intent.restores_backup || !running.serve() || asked == s.others.end()) return {};
   const etcd::Parting parting = etcd::FindParting(BackupOf(intent), CopyOf(*asked));
   const std::uint64_t theirs = parting.second.total_writes;
-  if (theirs > 0 && !etcd::HasMoreToLose(parting.first, parting.second)) return {};
+  if (theirs > 0 && !etcd::IsListedFirst(parting)) return {};
   std::string message = fmt::format("plan: {}, but that cluster has {}", running.Describe(),
                                     etcd::Describe(etcd::WriteCount{theirs, theirs}));
   if (intent.backup_revision != 0) {
@@ -221,17 +221,19 @@ Result<std::vector<std::string>> CheckOtherCopies(const Situation& s, const Appl
     const etcd::Parting parting = etcd::FindParting(copy.data, kept);
     const etcd::OwnPart& theirs = parting.first;
     // A restore that was set aside has been undone already.
-    const bool undoes_restore = theirs.is_restore && copy.is_other_member;
+    const bool undoes_restore = theirs.may_be_restore && copy.is_other_member;
     if (theirs.none() && !undoes_restore) continue;
     const bool is_unknown = !copy.data.unreadable.empty();
     std::string line =
         is_unknown ? fmt::format("{} may have newer data, and cannot be read: {}", copy.data.label,
                                  copy.data.unreadable)
                    : etcd::DescribeBothChoices(parting.Reversed(), kept.label, copy.data.label);
+    const bool is_replaced =
+        parting.second.is_restore ||
+        (kept.replaced_cluster && !copy.is_other_member && !parting.is_one_history());
     const bool has_more =
         undoes_restore ||
-        (!parting.second.is_restore &&
-         (parting.is_one_history() || etcd::HasMoreToLose(theirs, parting.second)));
+        (!is_replaced && (parting.is_one_history() || etcd::HasObjectsToLose(parting).is_yes()));
     const bool is_better = is_unknown || (has_more && !copy.data.is_beyond_repair);
     const bool is_alone = s.data.has_current_members && s.voters == 1 && !s.data.is_removed;
     if (is_better && s.has_data() && !intent.restores_backup && !intent.accepts_loss &&

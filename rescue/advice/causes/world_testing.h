@@ -143,7 +143,10 @@ inline etcd::Copy CopyOfDisk(const Disk& disk, std::size_t number) {
   copy.commit = copy.consistent_index = copy.last_index;
   copy.revision = RevisionOf(disk);
   if (!disk.rescue || disk.rescue->traces != Traces::kEarlierRelease) copy.keys = KeysOf(disk);
-  if (disk.is_restore) copy.origin = etcd::LogOrigin::kRestore;
+  if (disk.is_restore) {
+    copy.origin = etcd::LogOrigin::kRestore;
+    copy.replaced_cluster = 1;
+  }
   for (std::uint64_t write = 2; write <= disk.history.total(); write += 2) {
     copy.samples[RevisionAfter(disk, write)] =
         write <= disk.history.trunk ? 0 : disk.history.branch;

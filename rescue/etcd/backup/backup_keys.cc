@@ -3,15 +3,18 @@
 #include "rescue/etcd/backup/events.h"
 #include "rescue/etcd/bolt/leaves.h"
 #include "rescue/etcd/compare/key_index_builder.h"
+#include "rescue/etcd/compare/read_keys.h"
 
 namespace rescue::backup {
 namespace {
 
 // A compressed or remote snapshot is slow to read in any other order than that of the file.
-Result<etcd::RevisionBounds> AddSnapshot(const Source& source, etcd::KeyIndexBuilder& builder) {
+Result<etcd::Backend> AddSnapshot(const Source& source, etcd::KeyIndexBuilder& builder) {
   ASSIGN_OR_RETURN(const auto file, OpenPlainBase(source));
   ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(*file));
   ASSIGN_OR_RETURN(const auto bucket, database.FindBucket(AsBytes(etcd::kKeyBucket)));
+  ASSIGN_OR_RETURN(etcd::Backend backend, etcd::ReadBackend(*file, source.base_path));
+  for (const etcd::Lease& lease : backend.leases) builder.AddLease(lease);
   Status decoded;
   const auto add = [&](ByteView key, ByteView value, bool /*is_bucket*/) {
     const auto record = etcd::DecodeKeyRecord(key, value);
@@ -24,23 +27,25 @@ Result<etcd::RevisionBounds> AddSnapshot(const Source& source, etcd::KeyIndexBui
   };
   if (bucket) RETURN_IF_ERROR(bolt::ForEachInFileOrder(*file, database.meta(), *bucket, add));
   RETURN_IF_ERROR(decoded);
-  return etcd::ReadRevisionBounds(database);
+  return backend;
 }
 
 Result<etcd::KeyIndex> ReadBackupKeys(const Source& source, StoreObject& reading) {
   etcd::KeyIndexBuilder builder;
-  ASSIGN_OR_RETURN(const etcd::RevisionBounds base, AddSnapshot(source, builder));
-  std::uint64_t revision = base.latest;
+  ASSIGN_OR_RETURN(const etcd::Backend base, AddSnapshot(source, builder));
+  std::uint64_t revision = base.revision();
   for (const StoreObject& delta : source.deltas) {
     reading = delta;
     RETURN_IF_ERROR(ForEachEvent(*source.files, delta, [&](const Event& event) -> Status {
-      if (event.main <= base.latest || event.main > source.target) return {};
+      if (event.main <= base.revision() || event.main > source.target) return {};
       builder.Add(event.key, event.main, StateAfter(event));
       revision = std::max(revision, event.main);
       return {};
     }));
   }
-  return std::move(builder).Finish(revision, base.compacted);
+  etcd::KeyIndex index = std::move(builder).Finish(revision, base.compacted);
+  index.auth = etcd::AuthStateOf(base.users);  // Delta snapshots have no users.
+  return index;
 }
 
 }  // namespace

@@ -99,7 +99,7 @@ class Deltas {
     // As one snapshotter makes them.
     if (is_later && (delta.name.start == before.name.last + 1 || before.is_loose)) return true;
     const bool repeats = delta.name.start <= chain.reachable;
-    if (repeats && contents_.compare) return AreOfOnePast(before, delta);
+    if (repeats && contents_.compare) return MayContinue(before, delta);
     if (is_later) return true;
     // Made before the full, and with later revisions: a compaction job took its time, or etcd went
     // back to an older state. Then what was made since is all that counts,
@@ -110,13 +110,13 @@ class Deltas {
       return !IsLater(*each, full) && each->name.start <= full.name.last &&
              each->name.last >= full.name.last;
     });
-    return same_time == by_start_.end() || AreOfOnePast(full, **same_time);
+    return same_time == by_start_.end() || MayContinue(full, **same_time);
   }
 
   // What cannot be read, or is damaged, says so when the chain is read; older ones are not needed.
-  bool AreOfOnePast(const StoreObject& one, const StoreObject& other) const {
-    const auto kinship = contents_.compare(one, other);
-    return kinship ? *kinship == Kinship::kSamePast : !MadeBefore(other, one);
+  bool MayContinue(const StoreObject& one, const StoreObject& other) const {
+    const auto match = contents_.compare(one, other);
+    return match ? !match->different : !MadeBefore(other, one);
   }
 
   const Contents& contents_;
@@ -201,12 +201,9 @@ class Choice {
                       newest_->full.path, newest_->reachable));
     }
     if (other_) {
-      chain.warnings.push_back(Offer(
-          "{} has a higher revision but belongs to {}[; to use it, specify {}]", Describe(*other_),
-          is_other_cluster_
-              ? "another cluster (a newer cluster later saved its backups to the same location)"
-              : "a diverged history (etcd was later restored to an older state)",
-          OptionFor(*other_)));
+      chain.warnings.push_back(
+          Offer("{} has a higher revision but belongs to {}[; to use it, specify {}]",
+                Describe(*other_), other_history_, OptionFor(*other_)));
     } else if (!chain.gap && deltas_.last() > chain.reachable) {
       chain.warnings.push_back(fmt::format(
           "some delta snapshots reach revision {}, but they are not a continuation of the snapshot "
@@ -234,44 +231,54 @@ class Choice {
   void FindStray() {
     const StoreObject* const last = deltas_.newest();
     if (!contents_.compare || last == nullptr || last->name.created <= TimeOf(*best_)) return;
-    const auto kinship =
+    const auto match =
         contents_.compare(HolderOf(*best_, std::min(last->name.last, best_->reachable)), *last);
-    if (kinship && *kinship != Kinship::kSamePast) stray_ = last;
+    if (match && match->different) stray_ = last;
   }
 
   // Of two chains, by what both hold last: before that they may have been one.
-  Result<Kinship> KinshipWith(const Chain& chain) const {
-    if (!contents_.compare) return Kinship::kLeftPast;
-    ASSIGN_OR_RETURN(const Kinship fulls, contents_.compare(best_->full, chain.full));
-    if (fulls != Kinship::kSamePast) return fulls;
+  Result<etcd::Relation> RelationWith(const Chain& chain, const etcd::KeyMatch& fulls) const {
+    if (fulls.different || !contents_.compare) return etcd::Relation::kForked;
     const std::uint64_t last = std::min(best_->reachable, chain.reachable);
     const StoreObject& ours = HolderOf(*best_, last);
     const StoreObject& theirs = HolderOf(chain, last);
-    if (ours == best_->full && theirs == chain.full) return fulls;
-    return contents_.compare(ours, theirs);
+    if (ours == best_->full && theirs == chain.full) return etcd::RelationOf(fulls);
+    ASSIGN_OR_RETURN(etcd::KeyMatch ends, contents_.compare(ours, theirs));
+    ends.identical += fulls.identical;
+    return etcd::RelationOf(ends);
   }
 
   // With one that is older by time.
   Status Compare(Chain chain) {
-    auto kinship = KinshipWith(chain);
-    if (!kinship) {
-      passed_over_.push_back({chain.full, std::move(kinship).error()});
+    const auto fulls =
+        contents_.compare ? contents_.compare(best_->full, chain.full) : etcd::KeyMatch();
+    auto relation = fulls ? RelationWith(chain, *fulls) : Fail(fulls.error());
+    if (!relation) {
+      passed_over_.push_back({chain.full, std::move(relation).error()});
       return {};
     }
+    const bool is_other_cluster = fulls->different && !fulls->has_common_past();
+    // The times and the revisions disagree, and the records do not show which are right.
+    const bool is_undecided =
+        *relation == etcd::Relation::kUnknown && chain.reachable > best_->reachable;
     // A store of etcdbrctl's is of one etcd, whatever that went back to.
-    if (*kinship == Kinship::kOtherCluster && chain.full.is_loose) {
+    if ((is_other_cluster || is_undecided) && chain.full.is_loose) {
       return Fail(
           ErrorKind::kUsage, "several-clusters",
-          fmt::format("choose a backup: the latest backup, {}, is from a different cluster than {}",
-                      Describe(*best_), Describe(chain)),
+          fmt::format("choose a backup: the latest backup, {}, {} from a different cluster than {}",
+                      Describe(*best_), is_undecided ? "may be" : "is", Describe(chain)),
           Offer("[specify which backup to use: {} or {}]", OptionFor(chain), OptionFor(*best_)));
     }
-    if (*kinship != Kinship::kSamePast) {
+    if (*relation != etcd::Relation::kOneHistory) {
       if (LeadsToStray(chain.full) && TimeOf(chain) > TimeOf(*best_)) std::swap(*best_, chain);
       const std::uint64_t known = std::max(best_->reachable, other_ ? other_->reachable : 0);
       if (chain.reachable > known) {
         other_ = std::move(chain);
-        is_other_cluster_ = *kinship == Kinship::kOtherCluster;
+        other_history_ =
+            is_undecided ? "a history that could not be matched"
+            : is_other_cluster
+                ? "another cluster (a newer cluster later saved its backups to the same location)"
+                : "a diverged history (etcd was later restored to an older state)";
       }
     } else if (chain.reachable > best_->reachable) {
       best_ = std::move(chain);
@@ -294,7 +301,7 @@ class Choice {
   std::optional<Chain> newest_;
   std::optional<Chain> best_;
   std::optional<Chain> other_;  // of another past
-  bool is_other_cluster_ = false;
+  std::string_view other_history_;
   std::vector<PassedOver> passed_over_;
 };
 

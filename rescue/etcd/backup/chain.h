@@ -48,7 +48,8 @@ std::vector<StoreObject> Fulls(const Store& store);
 struct Contents {
   // The last revision that a full holds.
   std::function<Result<std::uint64_t>(const StoreObject& full)> held = {};
-  std::function<Result<Kinship>(const StoreObject& one, const StoreObject& other)> compare = {};
+  std::function<Result<etcd::KeyMatch>(const StoreObject& one, const StoreObject& other)> compare =
+      {};
   // How --from names an object; by default its path.
   std::function<std::string(const StoreObject& object)> name = {};
 };

@@ -45,17 +45,21 @@ Result<std::deque<KnownWrite>> LastWrites(const FileView& files, const StoreObje
   return writes;
 }
 
-Kinship KinshipIf(bool is_same) { return is_same ? Kinship::kSamePast : Kinship::kLeftPast; }
+etcd::KeyMatch MatchOfWrite(const KnownWrite& write, bool is_same) {
+  return is_same ? etcd::KeyMatch{.identical = 1}
+                 : etcd::KeyMatch{.different = write.revision.main};
+}
 
-Result<Kinship> CompareDeltas(const FileView& files, const StoreObject& one,
-                              const StoreObject& other) {
+Result<etcd::KeyMatch> CompareDeltas(const FileView& files, const StoreObject& one,
+                                     const StoreObject& other) {
   const std::uint64_t last = std::min(one.name.last, other.name.last);
   ASSIGN_OR_RETURN(const auto ours, LastWrites(files, one, last));
   ASSIGN_OR_RETURN(const auto theirs, LastWrites(files, other, last));
+  if (ours.empty() || theirs.empty()) return etcd::KeyMatch();
   // Both end with the same revision, and so with the same writes.
-  return KinshipIf(ours.empty() || theirs.empty() ||
-                   (ours.back().revision == theirs.back().revision &&
-                    IsSameWrite(AsBytes(ours.back().record), AsBytes(theirs.back().record))));
+  return MatchOfWrite(ours.back(),
+                      ours.back().revision == theirs.back().revision &&
+                          IsSameWrite(AsBytes(ours.back().record), AsBytes(theirs.back().record)));
 }
 
 class Snapshots {
@@ -67,7 +71,7 @@ class Snapshots {
     return snapshot->bounds.latest;
   }
 
-  Result<Kinship> Compare(const StoreObject& one, const StoreObject& other) {
+  Result<etcd::KeyMatch> Compare(const StoreObject& one, const StoreObject& other) {
     const bool is_full = one.name.kind == ObjectKind::kFull;
     if (is_full != (other.name.kind == ObjectKind::kFull)) {
       return is_full ? CompareWithDelta(one, other) : CompareWithDelta(other, one);
@@ -78,7 +82,7 @@ class Snapshots {
     }
     ASSIGN_OR_RETURN(const auto ours, Open(one));
     ASSIGN_OR_RETURN(const auto theirs, Open(other));
-    return Ask(*ours, *theirs, [&] { return FindKinship(*ours->database, *theirs->database); });
+    return Ask(*ours, *theirs, [&] { return MatchSnapshots(*ours->database, *theirs->database); });
   }
 
  private:
@@ -122,12 +126,12 @@ class Snapshots {
     return {};
   }
 
-  Result<Kinship> CompareWithDelta(const StoreObject& full, const StoreObject& delta) {
+  Result<etcd::KeyMatch> CompareWithDelta(const StoreObject& full, const StoreObject& delta) {
     ASSIGN_OR_RETURN(const auto snapshot, Open(full));
     ASSIGN_OR_RETURN(const auto writes, ReadAll(files_, [&](const FileView& files) {
                        return LastWrites(files, delta, snapshot->bounds.latest);
                      }));
-    return Ask(*snapshot, *snapshot, [&]() -> Result<Kinship> {
+    return Ask(*snapshot, *snapshot, [&]() -> Result<etcd::KeyMatch> {
       ASSIGN_OR_RETURN(const auto records,
                        snapshot->database->FindBucket(AsBytes(etcd::kKeyBucket)));
       for (auto write = writes.rbegin(); records && write != writes.rend(); ++write) {
@@ -135,11 +139,12 @@ class Snapshots {
         ASSIGN_OR_RETURN(const auto held,
                          records->Get(ByteView(key).first(write->tombstone ? etcd::kTombstoneSize
                                                                            : etcd::kRevisionSize)));
-        if (held) return KinshipIf(IsSameWrite(*held, AsBytes(write->record)));
+        if (held) return MatchOfWrite(*write, IsSameWrite(*held, AsBytes(write->record)));
         // What was compacted may be gone.
-        if (write->revision.main > snapshot->bounds.compacted) return Kinship::kLeftPast;
+        if (write->revision.main > snapshot->bounds.compacted)
+          return MatchOfWrite(*write, /*is_same=*/false);
       }
-      return Kinship::kSamePast;
+      return etcd::KeyMatch();
     });
   }
 

@@ -46,14 +46,14 @@ Result<etcd::KeyMatch> MatchRevisions(const bolt::Database& one, const bolt::Dat
   return etcd::MatchKeys({ours, scale}, {theirs, scale});
 }
 
-// Of two histories that differ: whether they began as one.
-Result<Kinship> FindOrigin(const bolt::Database& one, const bolt::Database& other,
-                           std::uint64_t end) {
+// Whether they began as one.
+Result<etcd::KeyMatch> MatchOldest(const bolt::Database& one, const bolt::Database& other,
+                                   std::uint64_t end) {
   for (std::uint64_t last = kFirstRevisions;; last *= 8) {
     ASSIGN_OR_RETURN(const auto match, MatchRevisions(one, other, 0, std::min(last, end)));
-    if (match.has_common_past()) return Kinship::kLeftPast;
-    if (match.different || last >= end || last > etcd::kMaxIndexedRevision)
-      return Kinship::kOtherCluster;
+    if (match.has_common_past() || match.different || last >= end ||
+        last > etcd::kMaxIndexedRevision)
+      return match;
   }
 }
 
@@ -70,16 +70,21 @@ bool IsSameWrite(ByteView record, ByteView other) {
          ours->mod_revision == theirs->mod_revision && ours->version == theirs->version;
 }
 
-Result<Kinship> FindKinship(const bolt::Database& one, const bolt::Database& other) {
+Result<etcd::KeyMatch> MatchSnapshots(const bolt::Database& one, const bolt::Database& other) {
   ASSIGN_OR_RETURN(const auto ours, etcd::ReadRevisionBounds(one));
   ASSIGN_OR_RETURN(const auto theirs, etcd::ReadRevisionBounds(other));
   const std::uint64_t end = std::min(ours.latest, theirs.latest);
-  for (std::uint64_t count = kFirstRevisions; count < kMaxRevisions; count *= 2) {
-    ASSIGN_OR_RETURN(const auto match, MatchRevisions(one, other, etcd::Excess(end, count), end));
-    if (match.different) return FindOrigin(one, other, end);
-    if (match.identical > 0 || count >= end) break;
+  // Every history begins with the empty key space.
+  if (end <= 1) return etcd::KeyMatch{.identical = 1};
+  etcd::KeyMatch newest;
+  for (std::uint64_t count = kFirstRevisions; count < kMaxRevisions && !newest.different;
+       count *= 2) {
+    ASSIGN_OR_RETURN(newest, MatchRevisions(one, other, etcd::Excess(end, count), end));
+    if (!newest.different && (newest.identical > 0 || count >= end)) return newest;
   }
-  return Kinship::kSamePast;
+  ASSIGN_OR_RETURN(etcd::KeyMatch oldest, MatchOldest(one, other, end));
+  if (newest.different) oldest.different = newest.different;
+  return oldest;
 }
 
 }  // namespace rescue::backup

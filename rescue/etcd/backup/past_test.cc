@@ -12,15 +12,20 @@ using etcd::testing::MakeBackend;
 using testing::History;
 using testing::SampleHistory;
 
+enum class Kinship { kUnknown, kSamePast, kLeftPast, kOtherCluster };
+
 Kinship KinshipOf(const History& member, const History& backup, const Compaction& compaction = {}) {
   const auto member_file = MakeBackend(member);
   const auto backup_file = MakeBackend(backup, compaction);
   const bolt::testing::ViewFile ours(member_file.bytes());
   const bolt::testing::ViewFile theirs(backup_file.bytes());
   const auto kinship =
-      FindKinship(bolt::Database::Open(ours).value(), bolt::Database::Open(theirs).value());
+      MatchSnapshots(bolt::Database::Open(ours).value(), bolt::Database::Open(theirs).value());
   REQUIRE(kinship);
-  return *kinship;
+  if (kinship->different)
+    return kinship->has_common_past() ? Kinship::kLeftPast : Kinship::kOtherCluster;
+  return etcd::RelationOf(*kinship) == etcd::Relation::kOneHistory ? Kinship::kSamePast
+                                                                   : Kinship::kUnknown;
 }
 
 TEST_CASE("A backup that goes on from what a member holds is of its past") {
@@ -28,7 +33,10 @@ TEST_CASE("A backup that goes on from what a member holds is of its past") {
   for (const std::uint64_t revision : {1U, 2U, 63U, 64U, 65U, 500U, 900U}) {
     CHECK(KinshipOf(all.Until(revision), all) == Kinship::kSamePast);
     CHECK(KinshipOf(all, all.Until(revision)) == Kinship::kSamePast);
-    CHECK(KinshipOf(all.Until(revision), all, {.finished = 850}) == Kinship::kSamePast);
+    // This history rewrites every key, so the compaction leaves no record to compare.
+    const bool has_evidence = revision == 1 || revision > 850;
+    CHECK(KinshipOf(all.Until(revision), all, {.finished = 850}) ==
+          (has_evidence ? Kinship::kSamePast : Kinship::kUnknown));
   }
 }
 

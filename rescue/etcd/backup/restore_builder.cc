@@ -1,11 +1,13 @@
 #include "rescue/etcd/backup/restore_builder.h"
 
 #include "rescue/common/base/mounted_file_system.h"
+#include "rescue/etcd/backup/backup_keys.h"
 #include "rescue/etcd/backup/compacted_restore.h"
 #include "rescue/etcd/backup/copy.h"
 #include "rescue/etcd/backup/encryption_finder.h"
 #include "rescue/etcd/backup/keyspace_writer.h"
 #include "rescue/etcd/bolt/database.h"
+#include "rescue/etcd/compare/key_index_builder.h"
 #include "rescue/etcd/mvcc/keyspace.h"
 #include "rescue/etcd/plan/new_member.h"
 
@@ -85,6 +87,7 @@ Status RestoreBuilder::Build(FileSystem& data, const edit::BuildDirectory& edit)
     used = source;
     built_ = {};
     built_.notes = source.avoided;
+    built_.promised = plan_.plan.state;
     ASSIGN_OR_RETURN(const bool is_direct, CompactsDirectly(source, plan_));
     if (is_direct) return VerifyInPlace(source, reading);
     RETURN_IF_ERROR(data.CreateFile(backend, plan_.file));
@@ -92,6 +95,10 @@ Status RestoreBuilder::Build(FileSystem& data, const edit::BuildDirectory& edit)
     RETURN_IF_ERROR(CopyBase(source, data, backend));
     return ApplyDeltas(source, data, backend, reading);
   }));
+  // Without a matching checksum, only the keys can vouch for the copy.
+  const auto keys =
+      source_.moment.keys || built_.digest_matches ? source_.moment.keys : ReadKeys(used);
+  if (keys) built_.promised.keys = {keys};
   const Status finished = FinishMember(
       data, edit.path, [&] { return is_copied ? data.Open(backend) : OpenPlainBase(used); });
   RETURN_IF_ERROR(used.files->WasRead());
@@ -145,6 +152,10 @@ Status RestoreBuilder::CopyBase(const Source& source, FileSystem& data,
     ASSIGN_OR_RETURN(const auto plain, OpenPlainBase(source));
     ASSIGN_OR_RETURN(const SnapshotFile judged, JudgeSnapshot(*plain));
     RETURN_IF_ERROR(AcceptBase(source, judged));
+    if (judged.verdict == Verdict::kTrailerMatches) {
+      return Fail(ErrorKind::kOther, "io", "the copy of the backup differs from the original",
+                  "check the kernel log for disk errors, then try again");
+    }
   }
   if (!copied.encryption.empty()) built_.notes.push_back(DescribeEncryption(copied.encryption));
   built_.copied_bytes = copied.size;
@@ -157,12 +168,14 @@ Status RestoreBuilder::ApplyDeltas(const Source& source, FileSystem& data,
                                    const std::string& backend, StoreObject& reading) {
   ASSIGN_OR_RETURN(KeyspaceWriter writer, KeyspaceWriter::Open(data, backend));
   ASSIGN_OR_RETURN(const auto base, data.Open(backend));
+  etcd::KeyIndexBuilder events;
   std::set<std::uint64_t> leases;
   FollowOptions follow;
   follow.last = source.options.to_revision.value_or(follow.last);
   follow.progress = ProgressOf(source, progress_);
   follow.apply = [&](const Event& event) {
     if (event.lease != 0 && leases.size() < kMostLeases) leases.insert(event.lease);
+    events.Add(event.key, event.main, StateAfter(event));
     return writer.Apply(event);
   };
   const auto none = std::vector<StoreObject>();
@@ -171,6 +184,11 @@ Status RestoreBuilder::ApplyDeltas(const Source& source, FileSystem& data,
                                 follow, reading));
   if (plan_.carries_log) return {};
   RETURN_IF_ERROR(writer.Finish());
+  if (!source.deltas.empty()) {
+    auto keys = std::make_shared<etcd::KeyIndex>(std::move(events).Finish(built_.revision, 0));
+    keys->objects_after = built_.base_revision;
+    built_.promised.keys.push_back(std::move(keys));
+  }
   built_.applied = writer.applied();
   built_.delta_bytes = writer.bytes_written();
   if (built_.revision < source.target) return Unreached(source, built_.revision);
@@ -186,6 +204,15 @@ Status RestoreBuilder::MakeMember(FileSystem& member, const FileView& both) {
   // new cluster finds its own within seconds.
   if (!plan_.carries_log) made.snapshot.store.cluster_version.clear();
   built_.carried_entries = made.plan.carried_entries;
+  etcd::PromisedState& promised = built_.promised;
+  etcd::PromiseState(findings, made.plan);
+  promised.revision = std::max(promised.revision, built_.revision);
+  promised.applied_index = made.plan.state.applied_index;
+  promised.users = made.plan.state.users;
+  promised.bump = {built_.revision, built_.revision + plan_.options.bump()};
+  if (plan_.carries_log || !source_.moment.keys) {
+    RETURN_IF_ERROR(etcd::PromiseKeys(both, findings, made.plan, promised));
+  }
   if (made.plan.compaction) {
     built_.compaction = made.plan.compaction;
     RETURN_IF_ERROR(BuildCompactedDatabase(both, std::exchange(made.backend, {}), plan_.file,

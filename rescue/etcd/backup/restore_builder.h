@@ -13,6 +13,7 @@
 #include "rescue/common/base/file.h"
 #include "rescue/common/edit/executor.h"
 #include "rescue/etcd/backup/restore_source.h"
+#include "rescue/etcd/compare/parting.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/plan/plan.h"
 
@@ -32,7 +33,8 @@ struct RestorePlan {
   std::uint64_t unmatched_writes = 0;
   // The member has, or may have, writes that the backup lacks, and is not just ahead of it.
   bool is_other_past = false;
-  bool loses_keys = false;  // of the member, other than heartbeats
+  bool loses_keys = false;               // of the member, other than heartbeats
+  std::optional<etcd::Parting> parting;  // of the member and the backup, if they were compared
   // What was added to the options because it is recommended, as the command line has it.
   std::string added;
   std::uint64_t bytes = 0;  // of storage that the new member takes at most
@@ -88,6 +90,7 @@ struct Built : Followed {
   etcd::Findings restored;         // before it became a member
   std::string node;                // SignsOfOrigin
   std::optional<etcd::CompactionSummary> compaction;
+  etcd::PromisedState promised;  // the plan's, with what was learned by reading the backup
 };
 
 class RestoreBuilder final : public edit::Builder {

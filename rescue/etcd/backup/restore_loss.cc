@@ -16,20 +16,6 @@ bool HasOwnDatabase(const etcd::Findings* old) {
   return snapshot == nullptr || snapshot->index == 0 || old->ConsistentIndex() != 0;
 }
 
-// The member is the first copy of the result.
-Result<etcd::Parting> CompareWithBackup(const FileView& data, const etcd::Findings& old,
-                                        const Source& source) {
-  Moment backup = source.moment;
-  backup.revision = source.reached();
-  if (!backup.keys) backup.keys = ReadKeys(source);
-  RETURN_IF_ERROR(source.files->WasRead());
-  return ReadAll(data, [&](const FileView& files) -> Result<etcd::Parting> {
-    etcd::Copy member = etcd::DescribeCopy(files, old, "this member");
-    member.keys = etcd::ReadKeys(files, old);
-    return etcd::FindParting(member, CopyOf(backup));
-  });
-}
-
 // Names the lost keys for -v and for the JSON.
 void ListKeys(const etcd::OwnPart& lost, etcd::Plan& plan) {
   if (!lost.keys) return;
@@ -44,20 +30,6 @@ void ListKeys(const etcd::OwnPart& lost, etcd::Plan& plan) {
   // Heartbeats have no names here.
   plan.loss.keys += lost.keys->heartbeats;
   if (!lost.keys->is_complete || lost.keys->heartbeats > 0) plan.affected_keys.is_complete = false;
-}
-
-// Returns the end of a sentence that says what the other choice loses, or an empty string if the
-// member cannot be repaired.
-Result<Prose> DescribeRepair(const FileView& data, const etcd::Findings& old,
-                             const RestorePlan& restore) {
-  etcd::PlanOptions options;
-  options.token = restore.options.token;
-  options.token_is_random = true;
-  options.bump_basis = restore.options.bump_basis;
-  ASSIGN_OR_RETURN(const etcd::Advice advice, etcd::Advise(data, old, options));
-  if (!advice.recommended) return Prose();
-  return Offer("; repairing this member instead[ (omit <--from>)] loses ") +
-         etcd::Describe(advice.alternatives[*advice.recommended].loss);
 }
 
 // Returns the last entry that this member is known to have had.
@@ -83,26 +55,26 @@ Status ExplainLossByWal(const FileView& data, const etcd::Findings& old,
                         const etcd::Findings& joined, const Source& source, RestorePlan& restore) {
   etcd::Plan& plan = restore.plan;
   const bool has_database = HasOwnDatabase(&old);
-  etcd::Parting parting;
-  if (has_database) {
-    plan.revision_before = old.backend->latest.main;
-    ASSIGN_OR_RETURN(parting, CompareWithBackup(data, old, source));
+  ASSIGN_OR_RETURN(restore.parting, CompareWithBackup(data, old, source));
+  const etcd::Parting parting = restore.parting.value_or(etcd::Parting());
+  plan.loss.users = parting.first.has_own_users;
+  if (restore.parting) {
+    if (has_database) plan.revision_before = old.backend->latest.main;
     restore.is_other_past =
         parting.first.keys && parting.first.keys->any() && !parting.has_common_past;
-    if (parting.first.keys && parting.first.keys->any()) {
+    if (plan.loss.users || (parting.first.keys && parting.first.keys->any())) {
       plan.lost.emplace_back(etcd::DescribeLoss(parting.first, "the backup"));
       std::ranges::move(etcd::ListLostKeys(parting.first), std::back_inserter(plan.lost_details));
     }
   }
-  ASSIGN_OR_RETURN(const Prose repair, DescribeRepair(data, old, restore));
+
   // A restore restarts the indexes, so the WAL does not match even the backup that was restored.
   if (etcd::BeganWithARestore(*old.log) && !restore.is_other_past &&
       (!has_database || etcd::LogIsForeign(joined))) {
     plan.loss.unknown = true;
     plan.lost.push_back(
         "all writes that the backup lacks; their number is unknown, because this member's WAL "
-        "begins with a restore and cannot be matched with the backup" +
-        repair);
+        "begins with a restore and cannot be matched with the backup");
     return {};
   }
   const std::uint64_t last = LastKnownEntry(data, old);
@@ -115,34 +87,33 @@ Status ExplainLossByWal(const FileView& data, const etcd::Findings& old,
     plan.loss.unknown = true;
     plan.lost.push_back(fmt::format(
         "all data of this member, up to WAL entry {}: the backup {} from another cluster or a "
-        "diverged history{}",
-        last, has_diverged ? "is" : "does not list this member, so it may be", repair));
+        "diverged history",
+        last, has_diverged ? "is" : "does not list this member, so it may be"));
     return {};
   }
   // `etcdutl snapshot restore` restarts the indexes, so the entries alone may count too few.
   const etcd::OwnPart& own = parting.first;
   const std::uint64_t by_contents =
-      parting.is_one_history() ? etcd::Excess(own.total_writes, parting.second.total_writes)
-                               : own.writes.at_most.value_or(own.total_writes);
+      !has_database              ? 0
+      : parting.is_one_history() ? etcd::Excess(own.total_writes, parting.second.total_writes)
+                                 : own.writes.at_most.value_or(own.total_writes);
   plan.loss.revisions = plan.loss.writes = std::max(
       {CountWritesAfterBackup(joined, source, last), by_contents, restore.unmatched_writes});
   plan.loss.unknown = old.log->end.kind == raftlog::LogEndKind::kDamaged;
-  if (plan.loss.none()) {
-    plan.lost.emplace_back(
-        "all writes after the backup; this member does not have those writes either");
+  if (plan.loss.writes == 0 && !plan.loss.unknown) {
+    plan.lost.emplace_back("any writes after the backup; this disk has none");
     return {};
   }
   if (plan.loss.writes == 0) {
     plan.lost.push_back(
         "all writes after the backup; this member has none, unless they are in the corrupt part of "
-        "its WAL" +
-        repair);
+        "its WAL");
     return {};
   }
   plan.lost.push_back(fmt::format(
-      "up to {}{}: this member is at WAL entry {}, but the backup's database is at entry {}{}",
+      "up to {}{}: this member is at WAL entry {}, but the backup's database is at entry {}",
       Plural(plan.loss.writes, "# write", "# writes"),
-      plan.loss.unknown ? ", plus any in the corrupt part of the WAL" : "", last, applied, repair));
+      plan.loss.unknown ? ", plus any in the corrupt part of the WAL" : "", last, applied));
   return {};
 }
 
@@ -150,13 +121,14 @@ Status ExplainLossByContents(const FileView& data, const etcd::Findings& old, co
                              RestorePlan& restore) {
   etcd::Plan& plan = restore.plan;
   plan.revision_before = old.backend->latest.main;
-  ASSIGN_OR_RETURN(const etcd::Parting parting, CompareWithBackup(data, old, source));
+  ASSIGN_OR_RETURN(restore.parting, CompareWithBackup(data, old, source));
+  const etcd::Parting& parting = *restore.parting;
   const etcd::OwnPart& lost = parting.first;
   restore.is_other_past = !parting.is_one_history() && (lost.matters() || lost.writes.at_least > 0);
-  restore.loses_keys = lost.matters();
-  if (lost.writes.none()) {
-    plan.lost.emplace_back(
-        "all writes after the backup; this member does not have those writes either");
+  restore.loses_keys = lost.matters() && !lost.writes.none() && !lost.only_lags;
+  plan.loss.users = lost.has_own_users;
+  if (lost.writes.none() && !plan.loss.users) {
+    plan.lost.emplace_back("any writes after the backup; this disk has none");
     return {};
   }
   plan.loss.unknown = !lost.writes.at_most || !lost.keys ||
@@ -164,25 +136,43 @@ Status ExplainLossByContents(const FileView& data, const etcd::Findings& old, co
   plan.loss.revisions = plan.loss.writes =
       plan.loss.unknown ? lost.writes.at_least : *lost.writes.at_most;
   ListKeys(lost, plan);
-  if (lost.only_lags) {
+  if (lost.none()) {
     plan.lost.emplace_back(
         "all writes after the backup; this member has no key that the backup lacks");
     return {};
   }
   plan.lost.push_back(Offer("{}[{}]", etcd::DescribeLoss(lost, "the backup"),
                             plan.affected_keys.names.empty() ? "" : " (-v lists them)"));
+  if (lost.writes.none() || lost.only_lags) return {};
   // A revision bump is a fork too, but does not make the backup another history's.
   const char* const reason =
       parting.is_one_history() || parting.second.none() ? "this member is newer than the backup"
       : !parting.differs        ? "it is unknown whether the backup is from this member's history"
       : parting.has_common_past ? "the backup is from a diverged history"
                                 : "the backup is from another cluster or a diverged history";
-  plan.lost.push_back(
-      Offer("{}; to keep this member's data, recover from it instead[ (omit <--from>)]", reason));
+  plan.lost.emplace_back(reason);
   return {};
 }
 
 }  // namespace
+
+Result<std::optional<etcd::Parting>> CompareWithBackup(const FileView& data,
+                                                       const etcd::Findings& old,
+                                                       const Source& source) {
+  return ReadAll(data, [&](const FileView& files) -> Result<std::optional<etcd::Parting>> {
+    etcd::Copy member = etcd::DescribeCopy(files, old, "this member");
+    member.keys = etcd::ReadKeys(files, old);
+    // Without a database, only a WAL that began with an empty cluster has all keys.
+    if (!HasOwnDatabase(&old) && (!member.keys || member.keys->revision <= 1 || !old.log ||
+                                  etcd::BeganWithARestore(*old.log)))
+      return std::nullopt;
+    Moment backup = source.moment;
+    backup.revision = source.reached();
+    if (!backup.keys) backup.keys = ReadKeys(source);
+    RETURN_IF_ERROR(source.files->WasRead());
+    return etcd::FindParting(member, CopyOf(backup));
+  });
+}
 
 Status ExplainRestoreLoss(const FileView& data, const etcd::Findings* old,
                           const etcd::Findings* joined, const Source& source,
@@ -207,10 +197,10 @@ std::uint64_t CountEntriesBeyondWal(const FileView& data, const etcd::Findings& 
   return applied - std::min(applied, old.LastIndex());
 }
 
-Status ExplainEntriesBeyondWal(const FileView& data, const etcd::Findings& old,
-                               RestorePlan& restore) {
+void ExplainEntriesBeyondWal(const FileView& data, const etcd::Findings& old,
+                             RestorePlan& restore) {
   const std::uint64_t entries = CountEntriesBeyondWal(data, old);
-  if (entries == 0) return {};
+  if (entries == 0) return;
   etcd::Plan& plan = restore.plan;
   if (plan.loss.none()) plan.lost.clear();
   plan.at_risk.clear();
@@ -219,12 +209,11 @@ Status ExplainEntriesBeyondWal(const FileView& data, const etcd::Findings& old,
   plan.loss.revisions = std::max(plan.loss.revisions, entries);
   // The newest pages of the database may be among the corrupt ones.
   plan.loss.unknown = true;
-  ASSIGN_OR_RETURN(const Prose repair, DescribeRepair(data, old, restore));
+
   plan.lost.push_back(
       Offer("the writes of {} or more entries: this member's WAL ends at entry {}, but its corrupt "
-            "database has applied entry {}{}",
-            entries, old.LastIndex(), old.LastIndex() + entries, repair));
-  return {};
+            "database has applied entry {}",
+            entries, old.LastIndex(), old.LastIndex() + entries));
 }
 
 }  // namespace rescue::backup

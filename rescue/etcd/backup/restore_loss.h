@@ -1,9 +1,14 @@
-// What a restore loses of the member that it replaces. Private to this library.
+// What a restore loses of the member that it replaces.
 #pragma once
 
 #include "rescue/etcd/backup/restore_builder.h"
 
 namespace rescue::backup {
+
+// The member is the first copy of the result. Returns nullopt if it has no keys that can be read.
+Result<std::optional<etcd::Parting>> CompareWithBackup(const FileView& data,
+                                                       const etcd::Findings& old,
+                                                       const Source& source);
 
 // For a restore that keeps nothing of the member. `old` describes `data`, and is null if that holds
 // no member. If the member's database is corrupt or lost, `joined` describes the backup's database
@@ -15,7 +20,6 @@ Status ExplainRestoreLoss(const FileView& data, const etcd::Findings* old,
 std::uint64_t CountEntriesBeyondWal(const FileView& data, const etcd::Findings& old);
 
 // For a restore that replays the member's WAL: adds those entries to the loss.
-Status ExplainEntriesBeyondWal(const FileView& data, const etcd::Findings& old,
-                               RestorePlan& restore);
+void ExplainEntriesBeyondWal(const FileView& data, const etcd::Findings& old, RestorePlan& restore);
 
 }  // namespace rescue::backup

@@ -124,6 +124,23 @@ std::string DescribeSource(const Source& source) {
   return text;
 }
 
+// Returns the last revision that an object of etcd-backup-restore names, in the store or next to the
+// single snapshot that is restored. Returns 0 for other backups.
+std::uint64_t EndOfSidecarStore(const Source& source) {
+  std::uint64_t end = 0;
+  if (source.store) {
+    for (const StoreObject& object : source.store->objects) {
+      if (!object.is_loose) end = std::max(end, object.name.last);
+    }
+  } else if (ParseObjectName(LastName(source.base_path))) {
+    const auto entries = source.beside->List(ParentPath(source.base_path));
+    for (const DirectoryEntry& entry : entries.value_or(std::vector<DirectoryEntry>())) {
+      if (const auto name = ParseObjectName(entry.name)) end = std::max(end, name->last);
+    }
+  }
+  return end < etcd::kRevisionLimit ? end : 0;
+}
+
 // A WAL that is replayed takes the place of the delta snapshots, so it must have all their writes.
 Result<bool> MayReplaceDeltas(const FileView& both, const etcd::Findings& findings,
                               const Source& source, bool is_wal_behind, RestorePlan& restore) {
@@ -158,8 +175,10 @@ Status CarryLog(const FileView& both, const etcd::Findings& findings, const Sour
   ASSIGN_OR_RETURN(const bool may_replace,
                    MayReplaceDeltas(both, findings, source, is_wal_behind, restore));
   if (!may_replace) return {};
-  // Clients have seen the revisions that only the corrupt database has.
-  if (is_wal_behind && !restore.options.bump_revision) {
+  // Clients have seen the revisions that only the corrupt database or the store has.
+  const std::uint64_t end = source.store ? 0 : EndOfSidecarStore(source);
+  const bool is_store_ahead = findings.backend->revision() + findings.tail.may_write < end;
+  if ((is_wal_behind || is_store_ahead) && !restore.options.bump_revision) {
     restore.options.mark_compacted = true;
   }
   ASSIGN_OR_RETURN(const bool names_bumped, etcd::WasRaisedSince(both, findings));
@@ -173,6 +192,7 @@ Status CarryLog(const FileView& both, const etcd::Findings& findings, const Sour
   RETURN_IF_ERROR(etcd::SummarizeLoss(both, findings, member.plan));
   restore.plan = std::move(member.plan);
   restore.carries_log = true;
+  etcd::PromiseState(findings, restore.plan);
   restore.plan.warnings.insert(
       restore.plan.warnings.begin(),
       fmt::format("this member's database is corrupt or missing, so it is replaced; the {} "
@@ -185,32 +205,6 @@ Status CarryLog(const FileView& both, const etcd::Findings& findings, const Sour
   restore.options.peer_urls = restore.plan.survivor.peer_urls;
   restore.bytes += member.tail_bytes + etcd::kMostFrame * restore.plan.carried_entries;
   return {};
-}
-
-// A compressed snapshot file has to be read for it.
-Result<std::uint64_t> RevisionOf(const Source& source) {
-  if (source.reached() != 0) return source.reached();
-  ASSIGN_OR_RETURN(const auto plain, OpenPlainBase(source));
-  ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(*plain));
-  ASSIGN_OR_RETURN(const auto bounds, etcd::ReadRevisionBounds(database));
-  return bounds.latest;
-}
-
-// Returns the last revision that an object of etcd-backup-restore names, in the store or next to the
-// single snapshot that is restored. Returns 0 for other backups.
-std::uint64_t EndOfSidecarStore(const Source& source) {
-  std::uint64_t end = 0;
-  if (source.store) {
-    for (const StoreObject& object : source.store->objects) {
-      if (!object.is_loose) end = std::max(end, object.name.last);
-    }
-  } else if (ParseObjectName(LastName(source.base_path))) {
-    const auto entries = source.beside->List(ParentPath(source.base_path));
-    for (const DirectoryEntry& entry : entries.value_or(std::vector<DirectoryEntry>())) {
-      if (const auto name = ParseObjectName(entry.name)) end = std::max(end, name->last);
-    }
-  }
-  return end < etcd::kRevisionLimit ? end : 0;
 }
 
 // Clients of the old cluster must not see a revision again that they know with another content.
@@ -242,19 +236,24 @@ void ChooseBumpForSidecar(const Source& source, bool recommend, RestorePlan& res
   const std::uint64_t end = EndOfSidecarStore(source);
   const std::uint64_t revision = end == 0 ? 0 : RevisionOf(source).value_or(end);
   const bool is_earlier_point = revision < end && (source.options.to_revision || !source.store);
-  etcd::BumpBasis& basis = restore.options.bump_basis;
-  basis.highest_revision = std::max(basis.highest_revision, end);
-  ChooseBump(source, recommend || is_earlier_point, restore);
+  // Of a file that was copied or saved elsewhere, the store is not in sight.
+  const bool may_be_earlier =
+      restore.node.has_sidecar && !source.in_store && !restore.plan.loss.none();
+  if (is_earlier_point) {
+    restore.plan.left_behind.push_back(
+        fmt::format("the later writes in the store, up to revision {}", end));
+  }
+  ChooseBump(source, recommend || is_earlier_point || may_be_earlier, restore);
   if (!recommend && !restore.added.empty()) {
     restore.plan.AddLastingWarning(
-        "the revision is bumped, or etcd-backup-restore would restore the latest state again");
+        "the revision is bumped so that etcd-backup-restore keeps this data");
   }
   if (revision >= end || restore.options.bump() >= end - revision) return;
   restore.plan.AddLastingWarning(
       Offer("the store ends at revision {}, above the restored one, so etcd-backup-restore would "
             "delete this data at its next start and restore the latest state[; use "
             "<--bump-revision> {} <--mark-compacted> to prevent that]",
-            end, etcd::ChooseRevisionBump(revision, basis)));
+            end, etcd::ChooseRevisionBump(revision, restore.options.bump_basis)));
 }
 
 void ExplainBackup(const Source& source, const etcd::PlanOptions& options, etcd::Plan& plan) {
@@ -322,10 +321,10 @@ Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* 
                 "plan restore: a restore from a backup cannot keep the cluster and member IDs",
                 Offer("[omit <--keep-ids>]"));
   }
-  if (options.mark_compacted && options.bump() == 0 && !recommend) {
+  if (options.mark_compacted && options.bump_revision == 0U) {
     return Fail(ErrorKind::kUsage, "bad-bump",
                 "marking revisions as compacted requires a revision bump",
-                Offer("[also specify <--bump-revision>]"));
+                Offer("[set <--bump-revision> to a value above 0]"));
   }
   RestorePlan restore;
   restore.options = options;
@@ -334,6 +333,7 @@ Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* 
   restore.node = node;
   etcd::BumpBasis& basis = restore.options.bump_basis;
   basis.predates_rescues = true;
+  basis.highest_revision = std::max(basis.highest_revision, EndOfSidecarStore(source));
   if (old != nullptr && old->backend && old->backend->latest.main < etcd::kRevisionLimit) {
     basis.highest_revision = std::max(basis.highest_revision, old->backend->latest.main);
   }
@@ -347,7 +347,7 @@ Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* 
     RETURN_IF_ERROR(CarryLog(both, *joined, source, is_wal_behind, restore));
   }
   if (restore.carries_log) {
-    RETURN_IF_ERROR(ExplainEntriesBeyondWal(data, *old, restore));
+    ExplainEntriesBeyondWal(data, *old, restore);
   } else {
     // Without its own database, the member is named by the backup's member list.
     const bool is_listed = joined && !old->backend && etcd::IsMemberOfBackend(*joined);
@@ -359,9 +359,11 @@ Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* 
     plan.cluster_id = etcd::DeriveClusterId({plan.survivor.id});
     plan.token = restore.options.token;
     RETURN_IF_ERROR(ExplainRestoreLoss(data, old, joined ? &*joined : nullptr, source, restore));
-    ChooseBumpForSidecar(source, recommend, restore);
+    ChooseBumpForSidecar(source, recommend || options.mark_compacted, restore);
     plan.revision_after = source.reached() + restore.options.bump();
   }
+  // However the member is built, it has every write of the backup.
+  plan.state.revision = std::max(plan.state.revision, source.reached());
   if (options.compact) RETURN_IF_ERROR(PlanCompactedRestore(source, restore));
 
   ASSIGN_OR_RETURN(const bool has_member, Exists(data, kMember));

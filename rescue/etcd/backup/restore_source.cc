@@ -297,6 +297,45 @@ Result<std::unique_ptr<ReadableFile>> OpenPlainBase(const Source& source) {
   return OpenSeekable(std::move(stored), source.base);
 }
 
+Result<std::uint64_t> RevisionOf(const Source& source) {
+  if (source.reached() != 0) return source.reached();
+  ASSIGN_OR_RETURN(const auto plain, OpenPlainBase(source));
+  ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(*plain));
+  ASSIGN_OR_RETURN(const auto bounds, etcd::ReadRevisionBounds(database));
+  return bounds.latest;
+}
+
+bool PutLatestFirst(std::vector<Source>& backups) {
+  if (backups.size() < 2) return true;
+  std::ranges::stable_sort(backups, std::greater(), [](const Source& it) { return it.moment.at; });
+  Store store;
+  for (const Source& source : backups) {
+    StoreObject& object = store.objects.emplace_back();
+    object.path = source.label;
+    object.size = source.base_size;
+    object.is_loose = true;
+    object.name.kind = ObjectKind::kFull;
+    object.name.created = source.moment.at;
+    object.name.compression = source.base.compression;
+  }
+  const auto find = [&](const StoreObject& object) {
+    return std::ranges::find(backups, object.path, &Source::label);
+  };
+  const auto compare = [&](const StoreObject& one,
+                           const StoreObject& other) -> Result<etcd::KeyMatch> {
+    ASSIGN_OR_RETURN(const auto first, OpenPlainBase(*find(one)));
+    ASSIGN_OR_RETURN(const auto second, OpenPlainBase(*find(other)));
+    ASSIGN_OR_RETURN(const auto ours, bolt::Database::Open(*first));
+    ASSIGN_OR_RETURN(const auto theirs, bolt::Database::Open(*second));
+    return MatchSnapshots(ours, theirs);
+  };
+  const auto chain = NewestChain(
+      store,
+      {.held = [&](const StoreObject& it) { return RevisionOf(*find(it)); }, .compare = compare});
+  if (chain) std::rotate(backups.begin(), find(chain->full), find(chain->full) + 1);
+  return chain.has_value();
+}
+
 Result<Verified> Verify(const Source& source, const SourceProgress& progress) {
   return ReadSound(source, [&](const Source& sound, StoreObject& reading) {
     return VerifyAll(sound, progress, reading);

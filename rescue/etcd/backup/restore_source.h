@@ -90,6 +90,13 @@ std::unexpected<Error> Unreached(const Source& source, std::uint64_t revision);
 // The base's plain bytes at any place.
 Result<std::unique_ptr<ReadableFile>> OpenPlainBase(const Source& source);
 
+// Returns the revision that a restore ends with. A compressed snapshot file has to be read for it.
+Result<std::uint64_t> RevisionOf(const Source& source);
+
+// Sorts backups by their times, and then moves the one to the front that NewestChain would choose if
+// all were in one directory. Returns false if the operator has to choose.
+bool PutLatestFirst(std::vector<Source>& backups);
+
 // Which object is being read, how many of its stored bytes are done, and of how many.
 using SourceProgress =
     std::function<void(std::string_view object, std::uint64_t done, std::uint64_t total)>;

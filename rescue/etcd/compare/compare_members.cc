@@ -197,26 +197,29 @@ class Ranker {
 
   // Only the member that was restored may show that, and not those that have joined it since.
   void ShareWithinHistories(const Numbers& one, const Numbers& other) {
-    const auto is_restore = [&](const Numbers& own, const Numbers& theirs) {
-      int balance = 0;
+    const auto share = [&](const Numbers& own, const Numbers& theirs) {
+      OwnPart shared = {.serves = Serves(own)};
       for (const std::size_t a : own) {
-        if (copies_[a].origin == LogOrigin::kRepair) return false;
+        if (copies_[a].origin == LogOrigin::kRepair) return OwnPart{.serves = shared.serves};
         for (const std::size_t b : theirs) {
-          if (Between(a, b).first.is_restore) ++balance;
-          if (Between(a, b).second.is_restore) --balance;
+          shared.is_restore = shared.is_restore || Between(a, b).first.is_restore;
+          shared.may_be_restore = shared.may_be_restore || Between(a, b).first.may_be_restore;
         }
       }
-      return balance > 0;
+      return shared;
     };
-    const bool is_first = is_restore(one, other);
-    const bool is_second = is_restore(other, one);
+    const auto take = [](const OwnPart& own, const OwnPart& theirs, OwnPart& part) {
+      part.is_restore = own.is_restore && !theirs.is_restore;
+      part.may_be_restore = own.is_restore || (own.may_be_restore && !theirs.is_restore);
+      part.serves = own.serves;
+    };
+    const OwnPart first = share(one, other);
+    const OwnPart second = share(other, one);
     for (const std::size_t a : one) {
       for (const std::size_t b : other) {
         Parting& parting = standing(a).partings[b];
-        parting.first.is_restore = is_first;
-        parting.second.is_restore = is_second;
-        parting.first.serves = Serves(one);
-        parting.second.serves = Serves(other);
+        take(first, second, parting.first);
+        take(second, first, parting.second);
         standing(b).partings[a] = parting.Reversed();
       }
     }
@@ -230,7 +233,7 @@ class Ranker {
           RepairLoss(rival.front()) > 0 && !parting.first.is_restore &&
           Excess(parting.first.total_writes, RepairLoss(rival.front())) <=
               parting.second.total_writes;
-      return IsCandidate(rival.front()) && IsFirstPreferred(parting) && !is_outweighed_by_repair;
+      return IsCandidate(rival.front()) && IsListedFirst(parting) && !is_outweighed_by_repair;
     });
   }
 
@@ -253,11 +256,11 @@ class Ranker {
       better[history.front()] = CountBetter(history, histories);
     const auto weight = [&](const Numbers& history) {
       const std::size_t best = history.front();
-      return std::tuple(CanBeKept(best), standing(best).writes > 0,
-                        -std::to_underlying(notes_.suspicions[best]), -better[best],
-                        Serves(history), Excess(standing(best).writes, RepairLoss(best)),
-                        !copies_[best].removed, CountMembers(history), copies_[best].damage.empty(),
-                        copies_[best].unreadable.empty());
+      return std::tuple(
+          CanBeKept(best), standing(best).writes > 0, -std::to_underlying(notes_.suspicions[best]),
+          -better[best], RepairLoss(best) == 0, Serves(history),
+          Excess(standing(best).writes, RepairLoss(best)), !copies_[best].removed,
+          CountMembers(history), copies_[best].damage.empty(), copies_[best].unreadable.empty());
     };
     // Labels break a tie, so that the order of the arguments does not matter.
     std::ranges::stable_sort(histories, {}, [&](const Numbers& history) -> const std::string& {

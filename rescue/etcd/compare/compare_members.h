@@ -6,7 +6,7 @@
 //  2. It has writes. An empty cluster never wins.
 //  3. It is not known to be wrong, by the hash of a majority or by a CORRUPT alarm. That applies only
 //     to a difference that no rescue or restore explains.
-//  4. It is a restore, or else has more objects of its own (preference.h).
+//  4. It is a recorded restore, or has objects to lose (preference.h).
 //  5. It serves; it has more writes, less those that its repair loses; more members have it.
 //
 // Within one history the order is Raft's (Raft paper 5.4.1): the copy that has more of the entries
@@ -74,6 +74,9 @@ std::vector<std::string> DescribeLosses(const Comparison& comparison, std::size_
 
 // The same with one line for each key.
 std::vector<std::string> ListLostKeys(const Comparison& comparison, std::size_t kept);
+
+inline constexpr const char* kChooseHistory =
+    "Only one of these histories can be kept, and you have to choose.";
 
 // One copy that can be kept, and what that loses, including what its own repair loses.
 struct Choice {

@@ -154,7 +154,7 @@ std::vector<Case> Cases() {
        {Voter("A", 1, 2, 900), Voter("B", 2, 2, 900), Voter("C", 3, 2, 900)},
        "ABC",
        "A",
-       "B: it is equally good",
+       "B: it has the same data as",
        "",
        ""},
       {"learners_lose",

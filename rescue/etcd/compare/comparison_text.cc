@@ -58,7 +58,7 @@ std::string WhyBehind(const Comparison& comparison, std::size_t after, std::size
         "to {})",
         worse.consistent_index);
   }
-  return "it is equally good";
+  return "it has the same data as " + best.label;
 }
 
 std::string WhyAfter(const Comparison& comparison, const RankingNotes& notes, std::size_t after,
@@ -112,12 +112,15 @@ void Recommend(const RankingNotes& notes, Comparison& comparison) {
   const bool is_restore =
       !comparison.needs_choice &&
       std::ranges::any_of(comparison.standings[first].partings, [&](const Parting& parting) {
-        return DoesRestoreStand(parting) && (parting.has_common_past || clusters.size() <= 1);
+        return parting.first.may_be_restore && (parting.has_common_past || clusters.size() <= 1);
       });
   if (is_restore) {
     comparison.recommended = first;
     comparison.reasons.push_back(
-        fmt::format("{}: it was restored from a backup, and the restore stands", best.label));
+        fmt::format("{}: {}", best.label,
+                    std::ranges::any_of(comparison.standings[first].partings, DoesRestoreStand)
+                        ? "it was restored from a backup, which has replaced the other data"
+                        : "it seems to be a restore, and the others have no objects to lose"));
   } else if (clusters.size() > 1) {
     comparison.reasons.push_back(
         fmt::format("the survivors belong to different clusters ({}), so you must choose the "
@@ -276,9 +279,8 @@ std::vector<Holders> FindHolders(const Comparison& comparison, std::size_t kept)
   std::vector<Holders> all;
   for (std::size_t number = 0; number < comparison.survivors.size(); ++number) {
     std::vector<std::size_t> copies = comparison.History(number);
-    std::erase_if(copies, [&](std::size_t copy) {
-      return comparison.Lost(kept, copy).none() && !comparison.Lost(kept, copy).is_restore;
-    });
+    std::erase_if(copies,
+                  [&](std::size_t copy) { return !comparison.Lost(kept, copy).is_given_up(); });
     if (copies.empty()) continue;
     Holders& holders = all.emplace_back();
     holders.fullest = std::ranges::max(copies, {}, [&](std::size_t copy) {
@@ -301,7 +303,7 @@ std::string DescribeKeeping(const Comparison& comparison, std::size_t kept) {
   const std::vector<Holders> holders = FindHolders(comparison, kept);
   if (holders.size() == 1 && by_repair == 0) {
     const OwnPart& lost = comparison.Lost(kept, holders[0].fullest);
-    if (lost.keys || lost.is_restore) return DescribeChoice(copy.label, lost);
+    if (lost.keys || lost.may_be_restore) return DescribeChoice(copy.label, lost);
   }
   std::vector<std::string> losses = DescribeLosses(comparison, kept);
   if (by_repair > 0)
@@ -355,12 +357,12 @@ std::vector<std::string> DescribeLosses(const Comparison& comparison, std::size_
     const OwnPart& lost = comparison.Lost(kept, holders.fullest);
     if (!copy.unreadable.empty()) {
       losses.push_back(fmt::format("any newer writes of {} ({})", copy.label, copy.unreadable));
-    } else if (!lost.none()) {
+    } else if (!lost.none() || lost.loses_deleted()) {
       losses.push_back(DescribeLoss(lost, name, holders.labels));
     }
-    if (lost.is_restore) {
-      losses.push_back("the restore of " + JoinWithAnd(holders.labels) +
-                       DescribeDeleted(lost, name));
+    if (lost.may_be_restore) {
+      losses.push_back((lost.is_restore ? "the restore of " : "what may be a restore of ") +
+                       JoinWithAnd(holders.labels));
     }
   }
   return losses;

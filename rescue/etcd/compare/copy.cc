@@ -44,6 +44,7 @@ void TakeLog(const Findings& findings, Copy& summary) {
   summary.last_index = log.last_index();
   summary.last_term = log.last_term();
   summary.terms = TermRuns(findings);
+  summary.has_logged_writes = findings.history && findings.history->found > 0;
   if (log.Find(1) != nullptr) {
     summary.origin = BeganWithARestore(log) ? LogOrigin::kRestore : LogOrigin::kBootstrap;
   }
@@ -55,7 +56,7 @@ void TakeBackend(const Findings& findings, Copy& summary) {
   summary.has_backend = true;
   summary.consistent_index = backend.consistent_index;
   summary.compact_revision = backend.compacted;
-  summary.revision = std::max({backend.latest.main, backend.compacted, std::uint64_t{1}});
+  summary.revision = backend.revision();
   if (!findings.log) {
     summary.last_index = backend.consistent_index;
     summary.last_term = backend.term;
@@ -122,6 +123,15 @@ std::string_view Name(LogOrigin origin) {
   return WordFor(origin, {"unknown", "bootstrap", "restore", "repair"});
 }
 
+// A lease renewal is recorded in the data, so it is more reliable than a file's time.
+std::string DescribeLastChange(const Findings& findings) {
+  const bool has_renewal = findings.last_renewed > 0;
+  return fmt::format(
+      "last change {} ({})",
+      FormatTime(has_renewal ? findings.last_renewed : findings.last_written, "%F %H:%M UTC"),
+      has_renewal ? "a Kubernetes lease renewal" : "file time; copying can reset it");
+}
+
 std::vector<Alarm> ActiveAlarms(const Findings& findings) {
   auto alarms = findings.backend ? findings.backend->alarms : std::vector<Alarm>();
   for (const AlarmAt& at : findings.alarm_requests) {
@@ -152,9 +162,13 @@ Copy DescribeCopy(const FileView& data, const Findings& findings, std::string la
   SampledHistory history = SampleHistory(data, findings, traces.bumps);
   copy.samples = std::move(history.samples);
   copy.bumps = std::move(history.bumps);
+  copy.last_change = DescribeLastChange(findings);
   if (!findings.log) return copy;
   CountWritesSinceForks(data, *findings.log, copy.terms);
   copy.entry_samples = SampleEntries(data, *findings.log);
+  if (traces.replaced_clusters.contains(copy.cluster_id)) {
+    copy.replaced_cluster = traces.replaced_clusters.at(copy.cluster_id);
+  }
   if (copy.origin != LogOrigin::kUnknown) return copy;
   // The marker may also be left from the time before this member has rejoined another cluster.
   if (const auto known = traces.origins.find(copy.cluster_id); known != traces.origins.end()) {

@@ -60,6 +60,11 @@ struct Copy {
   std::vector<TermRun> terms;    // of the WAL's entries, ascending
   HistorySamples entry_samples;
   LogOrigin origin = LogOrigin::kUnknown;
+  // Our own record that it was restored from a backup: the ID of the cluster whose data that has
+  // replaced, or 0 if the directory was empty.
+  std::optional<std::uint64_t> replaced_cluster;
+  bool has_logged_writes = false;  // The newest writes of its database are in its WAL.
+  std::string last_change;         // for people; empty if it is unknown
 
   bool serves = false;  // Its etcd has a leader.
   // It was asked through etcd's API, after the other copies had been read. Its `last_term` is then
@@ -110,6 +115,7 @@ inline constexpr std::string_view kRestoreMarker = "restored";
 struct RescueTraces {
   std::vector<RevisionBump> bumps = {};
   std::map<std::uint64_t, LogOrigin> origins = {};  // by the cluster ID that a restore has given
+  std::map<std::uint64_t, std::uint64_t> replaced_clusters = {};  // the same
 };
 // The description without the keys, which take a pass over the whole database.
 Copy DescribeCopy(const FileView& data, const Findings& findings, std::string label,
@@ -124,6 +130,9 @@ void SetMembers(Copy& copy, const raftlog::Member& holder,
 Copy CopyAtRevision(std::string label, std::uint64_t revision, std::uint64_t cluster_id = 0);
 // A locked disk, or a directory that cannot be read.
 Copy UnreadableCopy(std::string label, std::string reason);
+
+// "last change 2026-11-21 08:55 UTC (a Kubernetes lease renewal)"
+std::string DescribeLastChange(const Findings& findings);
 
 // Returns the alarms that are set once etcd has applied all of the WAL.
 std::vector<Alarm> ActiveAlarms(const Findings& findings);

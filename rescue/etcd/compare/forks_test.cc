@@ -58,6 +58,9 @@ class FamilyGrower {
       const std::string event = fmt::format("/registry/events/default/event-{}", Below(4));
       if (has_people && Below(8) == 0) {
         Change(branch);
+      } else if (has_people && Below(8) == 0) {
+        branch.Put(
+            fmt::format("/registry/minions/node-{}", Below(5)));  // a kubelet's status report
       } else if (Below(8) != 0) {
         branch.Put(fmt::format("/registry/leases/kube-node-lease/node-{}", Below(5)));
       } else {
@@ -87,7 +90,8 @@ TrueLoss FindTrueLoss(const Branch& own, const Branch& kept) {
   for (const auto& [key, write] : own.live()) {
     const auto theirs = kept.live().find(key);
     const bool is_there = theirs != kept.live().end();
-    if (!key.contains("/shop/") || (is_there && theirs->second.value == write.value)) continue;
+    const bool is_object = key.contains("/shop/") || key.contains("/minions/");
+    if (!is_object || (is_there && theirs->second.value == write.value)) continue;
     (is_there ? loss.different : loss.only_here).insert(key);
     if (own.HasOwnWrite(key, kept)) (is_there ? loss.changed : loss.missing).insert(key);
   }

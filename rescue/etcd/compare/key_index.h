@@ -14,12 +14,13 @@ inline constexpr std::uint64_t kMaxIndexedRevision = (std::uint64_t{1} << 48) - 
 struct KeyVersion {
   std::uint64_t key = 0;  // HashOfKey
   std::uint64_t modified : 48 = 0;
-  // It has a lease, or Kubernetes renews it by itself, like Lease objects and events.
+  // It has a short lease, or Kubernetes renews it by itself, like Lease objects and events.
   bool is_heartbeat : 1 = false;
   // It is only in the WAL, which does not show whether it was committed, or at which revision.
   bool is_presumed : 1 = false;
   // The WAL was searched, and does not have this value.
   bool is_unlogged : 1 = false;
+  bool has_lease : 1 = false;
   std::uint64_t created : 48 = 0;  // 0 for a deletion
   std::uint16_t group = 0;         // in KeyIndex::groups
   std::uint32_t value = 0;         // a checksum
@@ -65,6 +66,12 @@ class KeyNames {
   std::string text_;
 };
 
+// Users and roles take no revision, so they are compared by their own counter.
+struct AuthState {
+  std::uint64_t revision = 1;
+  bool is_enabled = false;
+};
+
 struct KeyIndex {
   static constexpr std::size_t kShards = 256;
   static std::size_t ShardOf(std::uint64_t key) { return key >> 56; }
@@ -72,12 +79,14 @@ struct KeyIndex {
   // The newest write of each key, and some earlier ones.
   std::vector<std::vector<KeyVersion>> shards = std::vector<std::vector<KeyVersion>>(kShards);
   std::vector<KeyGroup> groups = {{}};
-  std::array<KeyNames, 2> names;  // of the keys without a lease; in a large copy, of the newest
+  std::array<KeyNames, 2> names;  // of objects; in a large copy, of the newest
 
   std::uint64_t revision = 1;       // up to which the state is known exactly
   std::uint64_t compacted = 0;      // Deletions up to this revision may have left no trace.
   std::uint64_t history_after = 0;  // Every write after this revision is listed.
   std::vector<RevisionBump> gaps;   // GapFinder
+
+  std::optional<AuthState> auth;  // unknown for a running member
 
   // A summary lists all keys only in its first shards. Elsewhere it leaves out the keys that were
   // last written at or before these revisions.

@@ -91,6 +91,12 @@ void KeyIndexBuilder::KeepName(std::uint64_t hash, std::string_view key) {
     index_.names[0].Add(hash, key);
 }
 
+void KeyIndexBuilder::AddLease(const Lease& lease) {
+  // An API server asks for one minute more than the hour that an event lives.
+  constexpr std::uint64_t kLongestHeartbeatTtl = 3660;
+  if (lease.ttl > kLongestHeartbeatTtl) long_leases_.insert(lease.id);
+}
+
 void KeyIndexBuilder::Add(std::string_view key, std::uint64_t revision, const KeyState& state,
                           bool is_presumed) {
   gaps_.Add(revision);
@@ -98,7 +104,8 @@ void KeyIndexBuilder::Add(std::string_view key, std::uint64_t revision, const Ke
   if (key.empty()) return;
   if (state.created != revision) gaps_.Add(state.created);
   const std::uint64_t hash = HashOfKey(key);
-  if (state.lease == 0 && state.created != 0) KeepName(hash, key);
+  const bool expires_soon = state.lease != 0 && !long_leases_.contains(state.lease);
+  if (!expires_soon && state.created != 0) KeepName(hash, key);
   bytes_in_range_ += key.size() + LengthIn(state.value) + kBytesAroundKey;
   if (bytes_in_range_ > kBytesInRange) {
     bytes_in_range_ = 0;
@@ -111,8 +118,9 @@ void KeyIndexBuilder::Add(std::string_view key, std::uint64_t revision, const Ke
   if (shard.size() == kSmallShard) shard.reserve(kLargeShard);
   shard.push_back({.key = hash,
                    .modified = revision & kMaxIndexedRevision,
-                   .is_heartbeat = state.lease != 0 || kubernetes::IsBookkeepingKey(key),
+                   .is_heartbeat = expires_soon || kubernetes::IsBookkeepingKey(key),
                    .is_presumed = is_presumed,
+                   .has_lease = state.lease != 0,
                    .created = state.created & kMaxIndexedRevision,
                    .group = GroupOf(key),
                    .value = ChecksumOfValue(state.value),

@@ -2,14 +2,18 @@
 #pragma once
 
 #include <unordered_map>
+#include <unordered_set>
 
 #include "rescue/etcd/compare/key_index.h"
+#include "rescue/etcd/mvcc/backend.h"
 #include "rescue/etcd/mvcc/replay.h"
 
 namespace rescue::etcd {
 
 class KeyIndexBuilder {
  public:
+  // A key with a long lease is no heartbeat. Call this before the keys of the lease are added.
+  void AddLease(const Lease& lease);
   // `state.created` is 0 for a deletion. Adding a write twice does no harm.
   void Add(std::string_view key, std::uint64_t revision, const KeyState& state,
            bool is_presumed = false);
@@ -29,6 +33,7 @@ class KeyIndexBuilder {
   std::array<std::size_t, KeyIndex::kShards> rewrites_{};
   std::vector<KeyVersion> scratch_;
   GapFinder gaps_;
+  std::unordered_set<std::uint64_t> long_leases_;
   std::vector<std::string> directories_ = {""};                     // of each group
   std::unordered_map<std::uint64_t, std::uint16_t> group_numbers_;  // by the directory's hash
   std::uint16_t last_group_ = 0;

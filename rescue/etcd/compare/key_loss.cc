@@ -54,6 +54,10 @@ class KeyLossFinder {
       const bool is_live_there = theirs != nullptr && theirs->is_live();
       if (write == nullptr || !write->is_live()) {
         if (is_live_there) JudgeDeletion(write, *theirs);
+        if (theirs == nullptr && write != nullptr && !write->is_heartbeat &&
+            own_.Modified(*write) > match_.agreed && UnlistedUpTo(kept_, *write) > 0) {
+          loss_.may_hide_deletions = true;
+        }
       } else if (!is_live_there || theirs->value != write->value) {
         JudgePut(*write, theirs);
       }
@@ -65,6 +69,10 @@ class KeyLossFinder {
     if (!own_.index.gap.empty() || own_.scale.NumberOf(own_.index.objects_after) > match_.agreed) {
       loss_.is_complete = false;
     }
+    const bool has_summary = own_.index.objects_after > 0 || kept_.index.objects_after > 0;
+    if (has_summary &&
+        (loss_.deleted.count > 0 || own_.scale.NumberOf(own_.index.compacted) > match_.agreed))
+      loss_.may_hide_deletions = true;
     loss_.is_kubernetes = std::ranges::any_of(
         own_.index.groups, [](const KeyGroup& group) { return !group.resource.empty(); });
     return std::move(loss_);

@@ -28,11 +28,12 @@ struct KeyLoss {
   KeySet missing;  // Only the copy that is given up has them.
   KeySet changed;  // Both have them, and the kept copy lacks the other's last change.
   KeySet revived;  // The copy that is given up has deleted them, and the kept one has not.
-  KeySet deleted;  // The kept copy has deleted them. That is no loss, unless it was a mistake.
+  KeySet deleted;  // The kept copy has deleted them. See OwnPart::loses_deleted.
   std::uint64_t heartbeats = 0;
   std::uint64_t unproven = 0;  // keys that differ, but are corrupt or were never committed
   std::uint64_t newest = 0;    // the revision of the last missing or changed key, without bumps
   bool is_complete = true;     // false if a summary or corruption may hide further keys
+  bool may_hide_deletions = false;  // of keys that a summary does not list
   bool is_kubernetes = false;
 
   // A change that the kept copy may have replaced does not count.

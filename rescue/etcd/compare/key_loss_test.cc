@@ -80,7 +80,8 @@ TEST_CASE("WhereBothHaveObjectsNoneIsRecommended") {
   CHECK(ChoicesOf(pair) ==
         Texts{"keeping A loses changes to 1 object: 1 ConfigMap in shop; and the deletion of 1 "
               "object: 1 ConfigMap in shop",
-              "keeping B loses 3 objects: 2 NetworkPolicies and 1 Node (2 of the 3 in a and b)"});
+              "keeping B loses 3 objects: 2 NetworkPolicies and 1 Node (2 of the 3 in a and b); "
+              "and 1 object that B has deleted: 1 ConfigMap in shop"});
 }
 
 TEST_CASE("KeysAreGroupedByPrefixAndAnApiServerMayHaveAnyPrefix") {
@@ -90,7 +91,7 @@ TEST_CASE("KeysAreGroupedByPrefixAndAnApiServerMayHaveAnyPrefix") {
   CHECK(loss_of(Branch().PutMany("/orders/", 3).PutMany("user:", 2)) ==
         "5 keys: 3 under /orders/ and 2 under user");
   CHECK(loss_of(Branch().Put("/a\x1b/b")) == "1 key under /a\\x1b/");
-  CHECK(loss_of(Branch().Put("/service/leader", {}, 7)) == "only keys with a lease");
+  CHECK(loss_of(Branch().Put("/service/leader", {}, 7)) == "only keys with a short lease");
   CHECK(loss_of(Branch().Put("/t/secrets/shop/s").Put("/t/leases/kube-system/l")) ==
         "1 object: 1 Secret in shop");
 }
@@ -129,7 +130,7 @@ TEST_CASE("ACopyThatIsFarBehindOnlyLags") {
   CHECK(DescribeLosses(pair, 1).empty());
 }
 
-TEST_CASE("ARestoreStandsUnlessTheOldClusterServes") {
+TEST_CASE("OnlyARecordedRestoreStandsAndOnlyWhileTheOldClusterIsDown") {
   Copy old = AtEntry(Branch(Shop())
                          .Put("/registry/secrets/shop/bad")
                          .Delete("/registry/configmaps/shop/old-1")
@@ -146,14 +147,42 @@ TEST_CASE("ARestoreStandsUnlessTheOldClusterServes") {
     for (const bool serves : {false, true}) {
       old.serves = serves;
       const Comparison pair = Compare({old, restored});
-      CHECK(pair.ranking.front() == 1);
-      CHECK(pair.needs_choice == serves);
-      CHECK(DescribeLosses(pair, 0).back() ==
-            "the restore of new; old has deleted 1 object: 1 ConfigMap in shop");
+      CHECK((pair.needs_choice && !pair.recommended));
+      CHECK(DescribeLosses(pair, 0) == Texts{"1 object that old has deleted: 1 ConfigMap in shop",
+                                             "what may be a restore of new"});
     }
   }
-  not_started.origin = LogOrigin::kRepair;
-  CHECK(Compare({old, not_started}).ranking.front() == 0);
+  not_started.replaced_cluster = old.cluster_id;
+  CHECK(ReadSummary(ToJson(not_started))->replaced_cluster == old.cluster_id);
+  CHECK(Compare({old, not_started}).needs_choice);
+  old.serves = false;
+  CHECK(Compare({old, not_started}).recommended == 1U);
+  // etcdutl gives a later restore the ID of the old cluster again.
+  old.origin = LogOrigin::kRestore;
+  CHECK(Compare({old, not_started}).needs_choice);
+}
+
+TEST_CASE("AMemberOfARestoredClusterLagsIfTheOthersHaveItsLastWrite") {
+  Copy behind = AtEntry(Branch(Shop()).Put("/common", "same").OnDisk("behind"), 10);
+  behind.origin = LogOrigin::kRestore;
+  const Copy ahead =
+      AtEntry(Branch(Shop()).Put("/common", "same").PutMany("/new/", 9).OnDisk("ahead"), 330);
+  CHECK(Compare({behind, ahead}).needs_choice);
+  behind.has_logged_writes = true;
+  CHECK(Compare({behind, ahead}).History(0) == std::vector<std::size_t>{1, 0});
+}
+
+TEST_CASE("ASummaryDoesNotClaimToKnowEveryDeletion") {
+  const Branch common = Branch().PutMany("/revoked/", 50).PutMany("/objects/", 500);
+  Branch deleting = common;
+  for (int i = 0; i < 50; ++i) deleting.Delete(fmt::format("/revoked/{}", i));
+  if (GENERATE(false, true)) deleting.Compact();
+  std::vector<Copy> copies = {deleting.OnDisk("A"), Branch(common).Put("/own").OnDisk("B")};
+  for (Copy& copy : copies) copy.keys = std::make_shared<KeyIndex>(SummarizeKeys(*copy.keys, 500));
+  const Parting parting = FindParting(copies[0], copies[1]);
+  CHECK(parting.first.keys->revived.count < 50);
+  CHECK(DescribeLoss(parting.first, "B").starts_with("at least the deletion of"));
+  CHECK(DescribeLoss(parting.second, "A").starts_with("at least 1 key"));
 }
 
 // Puts the copy on member `holder` of a cluster in which the members in `started` have run.
@@ -175,13 +204,15 @@ TEST_CASE("ARollbackStandsInAClusterThatWasRestoredBefore") {
   not_started.origin = LogOrigin::kRestore;
   const Copy serving = AtEntry(Shop().Serving("new"), 6, /*cluster_id=*/8);
   for (const Copy& restored : {not_started, serving}) {
-    const Copy rolled_back = OnMember(restored, 0, {0});
+    Copy rolled_back = OnMember(restored, 0, {0});
+    CHECK(Compare({old, rolled_back}).needs_choice);
+    rolled_back.replaced_cluster = 0;
     CHECK(Compare({old, rolled_back}).recommended == 1U);
     const Parting parting = FindParting(rolled_back, old);
     CHECK((DoesRestoreStand(parting) && !parting.second.is_restore));
     CHECK(DescribeLoss(parting.second, "new") == "1 object: 1 Secret in shop");
     // Once each member has run in the other's cluster, the members show no order.
-    CHECK(!FindParting(OnMember(restored, 0, {0, 1}), old).first.is_restore);
+    CHECK(!FindParting(OnMember(rolled_back, 0, {0, 1}), old).first.is_restore);
   }
   const Copy reported = ReadSummary(ToJson(old)).value();
   CHECK(reported.peer_urls == Texts{"http://m1:2380"});
@@ -191,10 +222,20 @@ TEST_CASE("ARollbackStandsInAClusterThatWasRestoredBefore") {
   CHECK((!repaired.first.is_restore && !repaired.second.is_restore));
 }
 
+TEST_CASE("MembersThatWereRestoredTogetherHaveOneHistory") {
+  std::vector<Copy> copies = {
+      OnMember(AtEntry(Shop().OnDisk("m0"), 3), 0, {}),
+      OnMember(AtEntry(Branch(Shop()).Put("/new").OnDisk("m1"), 9), 1, {1, 2})};
+  copies[0].origin = copies[1].origin = LogOrigin::kRestore;
+  copies[1].member_id = copies[0].member_id + 1;
+  CHECK(Compare(copies).History(0).size() == 2);
+}
+
 TEST_CASE("DataFromBeforeARestoreThatReappearsIsNoRollback") {
   const Copy original = OnMember(AtEntry(Shop().OnDisk("old"), 400, /*cluster_id=*/8), 0, {0});
   const Copy grown = OnMember(AtEntry(Branch(Shop()).Beat(9).OnDisk("new"), 20), 1, {0, 1, 2});
-  CHECK(DoesRestoreStand(FindParting(grown, original)));
+  CHECK(!DoesRestoreStand(FindParting(original, grown)));
+  CHECK(Compare({original, grown}).ranking.front() == 1);
 }
 
 TEST_CASE("ANewBootstrapHasNoCommonPastEvenWithTheSameKeys") {
@@ -204,7 +245,7 @@ TEST_CASE("ANewBootstrapHasNoCommonPastEvenWithTheSameKeys") {
       FindParting(AtEntry(fresh.OnDisk("new"), 1300), AtEntry(Shop().OnDisk("old"), 400));
   CHECK((parting.relation == Relation::kForked && !parting.has_common_past &&
          !parting.first.is_restore));
-  CHECK(IsFirstPreferred(parting.Reversed()));
+  CHECK(IsListedFirst(parting.Reversed()));
 }
 
 TEST_CASE("AnEqualFirstRecordDoesNotHideTheRestOfItsTransaction") {

@@ -98,7 +98,7 @@ std::string DescribeLoss(const OwnPart& lost, std::string_view kept,
                                            : fmt::format(" that only {} {}", names,
                                                          Plural(holders.size(), "has", "have"));
   const std::string on = holders.empty() ? "" : " on " + names;
-  if (!lost.keys || (lost.matters() && !lost.keys->any())) {
+  if (!lost.keys) {
     return lost.none() ? "nothing" : Describe(lost.writes) + only;
   }
   const KeyLoss& keys = *lost.keys;
@@ -112,26 +112,29 @@ std::string DescribeLoss(const OwnPart& lost, std::string_view kept,
                     DescribeDoubt(keys.changed, kept, "replaced"));
   }
   if (keys.revived.count > 0) parts.push_back("the deletion of " + DescribeKeys(keys.revived, on));
+  if (lost.loses_deleted()) {
+    parts.push_back(DescribeKeys(keys.deleted, fmt::format(" that {} has deleted", kept)));
+  }
+  if (lost.has_own_users) parts.push_back("changes to users, roles or authentication" + on);
   if (!parts.empty()) {
-    return fmt::format("{}{}", keys.is_complete ? "" : "at least ", fmt::join(parts, "; and "));
+    const bool is_complete = lost.none() ? !keys.may_hide_deletions : keys.is_complete;
+    return fmt::format("{}{}", is_complete ? "" : "at least ", fmt::join(parts, "; and "));
   }
   if (lost.none()) return "nothing";
+  if (!keys.is_complete) return Describe(lost.writes) + only;
   if (keys.heartbeats == 0)
     return fmt::format("no {}{}", keys.is_kubernetes ? "object" : "key", on);
-  return (keys.is_kubernetes ? "no object, only heartbeats and events" : "only keys with a lease") +
+  return (keys.is_kubernetes ? "no object, only heartbeats and events"
+                             : "only keys with a short lease") +
          on;
 }
 
-std::string DescribeDeleted(const OwnPart& lost, std::string_view kept) {
-  if (!lost.keys || lost.keys->deleted.count == 0) return {};
-  return fmt::format("; {} has deleted {}", kept, DescribeKeys(lost.keys->deleted));
-}
-
 std::string DescribeChoice(std::string_view kept, const OwnPart& lost) {
-  if (!lost.is_restore) return fmt::format("keeping {} loses {}", kept, DescribeLoss(lost, kept));
-  return fmt::format("keeping {} undoes the restore{}{}", kept,
-                     lost.none() ? "" : ", and loses " + DescribeLoss(lost, kept),
-                     DescribeDeleted(lost, kept));
+  const std::string loss = DescribeLoss(lost, kept);
+  if (!lost.may_be_restore) return fmt::format("keeping {} loses {}", kept, loss);
+  return fmt::format("keeping {} {}{}", kept,
+                     lost.is_restore ? "undoes the restore" : "may undo a restore",
+                     lost.none() && !lost.loses_deleted() ? "" : ", and loses " + loss);
 }
 
 std::string DescribeBothChoices(const Parting& parting, std::string_view first,
@@ -162,7 +165,7 @@ std::vector<std::string> ListLostKeys(const OwnPart& lost) {
   add(lost.keys->missing, "lost", " (may have been deleted)");
   add(lost.keys->changed, "differs", " (may have been replaced)");
   add(lost.keys->revived, "comes back", "");
-  if (lost.is_restore) add(lost.keys->deleted, "stays deleted", "");
+  if (lost.loses_deleted()) add(lost.keys->deleted, "stays deleted", "");
   return lines;
 }
 

@@ -15,9 +15,6 @@ std::string Describe(const WriteCount& writes);
 std::string DescribeLoss(const OwnPart& lost, std::string_view kept,
                          const std::vector<std::string>& holders = {});
 
-// "; m1 has deleted 3 objects: 3 Secrets in shop", or nothing. That is why people restore a backup.
-std::string DescribeDeleted(const OwnPart& lost, std::string_view kept);
-
 // "keeping m0 loses 6 objects: ...", or "keeping m1 undoes the restore".
 std::string DescribeChoice(std::string_view kept, const OwnPart& lost);
 

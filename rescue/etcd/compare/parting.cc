@@ -92,6 +92,17 @@ bool HasRunIn(const Copy& copy, const Copy& other) {
   return std::ranges::find_first_of(copy.peer_urls, other.partner_urls) != copy.peer_urls.end();
 }
 
+// Whether `apply --from` has put `own` in the place of the other copy's cluster. etcdutl repeats a
+// cluster's ID, so the ID alone does not rule out that the other copy is a later restore.
+bool IsRecordedRestore(const Copy& own, const Copy& other) {
+  if (!own.replaced_cluster || !HaveOtherIds(own, other) ||
+      other.replaced_cluster == own.cluster_id)
+    return false;
+  return (own.replaced_cluster == other.cluster_id &&
+          (other.origin != LogOrigin::kRestore || other.replaced_cluster)) ||
+         (HasRunIn(own, other) && !HasRunIn(other, own));
+}
+
 // All evidence about one pair of copies.
 class CopyPair {
  public:
@@ -107,8 +118,12 @@ class CopyPair {
     const bool has_forked = FindFork();
     AddLogs();
     parting_.different_number = match_.different;
-    parting_.first.is_restore = IsRestore(a_, b_, has_forked);
-    parting_.second.is_restore = !parting_.first.is_restore && IsRestore(b_, a_, has_forked);
+    parting_.first.is_restore = IsRecordedRestore(a_.copy, b_.copy);
+    parting_.second.is_restore = IsRecordedRestore(b_.copy, a_.copy);
+    const bool is_recorded = parting_.first.is_restore || parting_.second.is_restore;
+    parting_.first.may_be_restore = is_recorded ? parting_.first.is_restore : MayBeRestore(a_, b_);
+    parting_.second.may_be_restore =
+        is_recorded ? parting_.second.is_restore : MayBeRestore(b_, a_);
     if (has_forked) {
       parting_.relation = Relation::kForked;
       parting_.is_explained = parting_.is_explained || has_restore();
@@ -121,7 +136,9 @@ class CopyPair {
   }
 
  private:
-  bool has_restore() const { return parting_.first.is_restore || parting_.second.is_restore; }
+  bool has_restore() const {
+    return parting_.first.may_be_restore || parting_.second.may_be_restore;
+  }
 
   void RaiseShared(std::uint64_t number) {
     if (!match_.forked || number < *match_.forked) match_.agreed = std::max(match_.agreed, number);
@@ -185,48 +202,23 @@ class CopyPair {
     if (!match_.different || number < *match_.different) common_entry_ = entry;
   }
 
-  // Only a restore gives the same data another cluster ID.
-  bool HasNewId(const PairSide& own, const PairSide& other) const {
-    return HaveOtherIds(own.copy, other.copy) &&
-           (parting_.has_common_past || own.copy.origin == LogOrigin::kRestore);
-  }
-
-  // Whether `own` was restored on a member of the other copy's cluster, and the other's member has
-  // not followed it. Unlike indexes and revisions, that orders two restores of the same backup.
-  bool HasReplaced(const PairSide& own, const PairSide& other, bool has_forked) const {
+  // A restore looks like a member that lags, unless the two share an entry or a write from after it.
+  bool MayBeRestore(const PairSide& own, const PairSide& other) const {
     const LogOrigin origin = own.copy.origin;
-    if (origin == LogOrigin::kBootstrap || !HasRunIn(own.copy, other.copy) ||
-        HasRunIn(other.copy, own.copy)) {
-      return false;
-    }
-    if (!HasNewId(own, other))
-      return has_forked && origin == LogOrigin::kRestore && !logs_.has_left;
-    // Without a trace of a restore, `own` may be the original data, which has reappeared.
-    return origin != LogOrigin::kUnknown || own.was_ever_restored() ||
-           own.copy.last_term >= kTermUnit;
-  }
-
-  // Whether `own` is a restore that `other` does not continue. Both may have been restored once.
-  bool IsRestore(const PairSide& own, const PairSide& other, bool has_forked) const {
-    const LogOrigin origin = own.copy.origin;
-    const LogOrigin other_origin = other.copy.origin;
-    if (logs_.proven != 0 || origin == LogOrigin::kBootstrap || origin == LogOrigin::kRepair ||
+    const bool is_continued =
+        logs_.proven != 0 || (own.copy.has_logged_writes && match_.shared >= own.applied);
+    if (is_continued || origin == LogOrigin::kBootstrap || origin == LogOrigin::kRepair ||
         own.last <= 1 || own.copy.cluster_id == 0 || other.copy.cluster_id == 0) {
       return false;
     }
-    if (HasReplaced(other, own, has_forked)) return false;
-    if (HasReplaced(own, other, has_forked)) return true;
-    const bool has_new_id = HasNewId(own, other);
-    if (!own.was_ever_restored() && !has_new_id) return false;
-    if (other_origin == LogOrigin::kBootstrap || HasShorterLog(own, other)) return true;
-    if (HasShorterLog(other, own)) return false;
-    // A later bump leads to a higher revision.
-    if (has_new_id && !AreInOneUnit(own.copy, other.copy))
-      return own.copy.revision > other.copy.revision;
-    if (origin != other_origin) return has_new_id && origin == LogOrigin::kRestore;
-    // Of two that look alike, the operator has started the one that is meant.
-    return has_forked && (has_new_id || (origin == LogOrigin::kRestore && !logs_.has_left)) &&
-           own.copy.serves && !other.copy.serves;
+    // Only a restore gives the same data another cluster ID. With the same ID, the other cluster must
+    // have had this member before, or the two may have been restored together.
+    const bool was_member =
+        own.copy.member_id == other.copy.member_id || HasRunIn(own.copy, other.copy);
+    const bool has_trace = HaveOtherIds(own.copy, other.copy)
+                               ? origin == LogOrigin::kRestore || parting_.has_common_past
+                               : origin == LogOrigin::kRestore && was_member;
+    return (has_trace && !HasRunIn(other.copy, own.copy)) || HasShorterLog(own, other);
   }
 
   // etcdutl starts the indexes again, so that the WAL is too short to hold the common past. The
@@ -308,6 +300,17 @@ class CopyPair {
            a.consistent_index == b.consistent_index && a.unapplied_writes == b.unapplied_writes;
   }
 
+  // Within one Raft log, the copy that lags has no changes of its own.
+  bool HasOwnUsers(const PairSide& own, const PairSide& other, bool only_lags) const {
+    const auto& ours = own.copy.keys->auth;
+    const auto& theirs = other.copy.keys->auth;
+    if (!ours || !theirs || (only_lags && other.copy.has_log)) return false;
+    if (ours->revision > theirs->revision) return true;
+    // Enabling authentication takes no revision of the users.
+    return ours->is_enabled && !theirs->is_enabled &&
+           (ours->revision == theirs->revision || !parting_.is_one_history());
+  }
+
   void Complete(const PairSide& own, const PairSide& other, OwnPart& part) const {
     part.total_writes = own.last - 1;
     part.serves = own.copy.serves;
@@ -319,7 +322,10 @@ class CopyPair {
       part.writes = WriteCount::Unknown();
     if (!has_keys_) return;
     if (!part.keys) part.keys = FindKeyLoss(own.keys(), other.keys(), match_);
-    if (!part.none()) return;
+    const bool has_own_writes = !part.none();
+    part.has_own_users = HasOwnUsers(own, other, part.only_lags);
+    if (has_own_writes && part.keys->may_hide_deletions) part.keys->is_complete = false;
+    if (has_own_writes) return;
     part.keys->unproven += part.keys->missing.count + part.keys->changed.count;
     part.keys->missing = part.keys->changed = part.keys->revived = {};
     part.keys->heartbeats = 0;
@@ -351,6 +357,11 @@ OwnPart WholeCopy(const Copy& copy, const Copy& other) {
 
 std::string_view Name(Relation relation) {
   return WordFor(relation, {"unknown", "one-history", "forked"});
+}
+
+Relation RelationOf(const KeyMatch& match) {
+  if (match.different) return Relation::kForked;
+  return match.identical > 0 ? Relation::kOneHistory : Relation::kUnknown;
 }
 
 Parting Parting::Reversed() const {

@@ -30,6 +30,8 @@ enum class Relation {
   kForked,      // by a rescue, a restore, a rollback, a new bootstrap or corruption
 };
 std::string_view Name(Relation relation);
+// For copies that have no Raft log, by their records alone.
+Relation RelationOf(const KeyMatch& match);
 
 // What is lost by giving up one copy of a pair.
 struct OwnPart {
@@ -37,13 +39,24 @@ struct OwnPart {
   std::optional<KeyLoss> keys = {};  // absent unless the keys of both are known
   std::uint64_t total_writes = 0;    // in its whole history
   bool only_lags = false;
-  // It was restored from a backup, and the other copy does not continue that restore.
-  bool is_restore = false;
+  bool has_own_users = false;  // changes to users, roles or authentication
+  // It has traces of a restore that the other copy is not known to continue. That only raises a question.
+  bool may_be_restore = false;
+  bool is_restore = false;  // Our own record says that it has replaced the other copy.
   bool serves = false;
 
-  bool none() const { return writes.none() || only_lags; }
+  bool none() const { return (writes.none() || only_lags) && !has_own_users; }
+  // Whether it has objects that the other history has deleted, and is not just an earlier state of that.
+  bool loses_deleted() const {
+    return keys && keys->deleted.count > 0 && !only_lags &&
+           (may_be_restore || serves || writes.at_least > 0);
+  }
+  // Whether there is anything to say about giving it up.
+  bool is_given_up() const { return !none() || may_be_restore || loses_deleted(); }
   // Whether it has, or may have, more than heartbeats.
-  bool matters() const { return !none() && (!keys || keys->any() || !keys->is_complete); }
+  bool matters() const {
+    return !none() && (has_own_users || !keys || keys->any() || !keys->is_complete);
+  }
 };
 
 struct Parting {

@@ -99,7 +99,7 @@ TEST_CASE("AnEmptyClusterNeverWins") {
 
 TEST_CASE("ARunningMemberTellsOnlyWhichSideHasMore") {
   const Comparison pair = Compare({MemberAfter("A", 330), CopyAtRevision("B", kUsualBump + 41, 7)});
-  CHECK((IsFirstPreferred(pair.Between(0, 1)) && !IsFirstPreferred(pair.Between(1, 0))));
+  CHECK((IsListedFirst(pair.Between(0, 1)) && !IsListedFirst(pair.Between(1, 0))));
   CHECK(Describe(pair.Lost(1, 0).writes) == "290 to 330 writes");
   CHECK(Describe(pair.Lost(0, 1).writes) == "up to 40 writes");
 }
@@ -107,13 +107,13 @@ TEST_CASE("ARunningMemberTellsOnlyWhichSideHasMore") {
 TEST_CASE("AClusterMayReachTheNextUnitByWriting") {
   const Comparison pair =
       Compare({CopyAtRevision("A", kRevisionUnit - 10), CopyAtRevision("B", kRevisionUnit + 20)});
-  CHECK(IsFirstPreferred(pair.Between(1, 0)));
+  CHECK(IsListedFirst(pair.Between(1, 0)));
 }
 
 TEST_CASE("ACopyThatCannotBeReadIsUnknownAndNotAbsent") {
   const Comparison pair = Compare({UnreadableCopy("A", "it is locked"), MemberAfter("B", 20)});
   CHECK(pair.recommended == 1U);
-  CHECK(!IsFirstPreferred(pair.Between(1, 0)));
+  CHECK(HasObjectsToLose(pair.Between(0, 1)).is_unknown());
   CHECK(DescribeLosses(pair, 1) ==
         std::vector<std::string>{"any newer writes of A (it is locked)"});
 }

@@ -1,51 +1,46 @@
 #include "rescue/etcd/compare/preference.h"
 
 namespace rescue::etcd {
-namespace {
 
-bool MayHaveOwnObjects(const OwnPart& part) {
-  if (part.keys && part.keys->objects() > 0) return true;
-  return (!part.keys || !part.keys->is_complete) && !part.none();
+Fact HasObjectsToLose(const Parting& parting) {
+  const OwnPart& own = parting.first;
+  const OwnPart& other = parting.second;
+  if (own.has_own_users || own.loses_deleted() || (own.may_be_restore && other.matters()))
+    return Fact::Yes();
+  if (own.none()) return Fact::No();
+  if (other.total_writes == 0 && other.none() && own.total_writes > 0) return Fact::Yes();
+  if (own.keys && own.keys->objects() + own.keys->revived.count > 0) return Fact::Yes();
+  if (own.keys && own.keys->is_complete) return Fact::No();
+  // Without the keys, any write may be an object.
+  const bool has_own_writes =
+      own.writes.at_least > 0 || (other.total_writes > 0 && own.total_writes > other.total_writes);
+  return has_own_writes ? Fact::Yes() : Fact::Unknown();
 }
 
-}  // namespace
-
-bool HasMoreToLose(const OwnPart& a, const OwnPart& b) {
-  const bool is_other_unreadable = !b.writes.at_most && b.total_writes == 0;
-  if (a.none() || is_other_unreadable) return false;
-  const auto is_known = [](const OwnPart& part) {
-    return part.keys && (part.none() || part.keys->is_complete || part.keys->objects() > 0);
+bool IsListedFirst(const Parting& parting) {
+  const auto weight = [&](const Parting& side) {
+    const OwnPart& own = side.first;
+    const bool has_objects = own.keys && HasObjectsToLose(side).is_yes();
+    const bool has_certain =
+        own.keys && own.keys->missing.certain() + own.keys->changed.certain() > 0;
+    return std::tuple(own.is_restore, has_objects, own.may_be_restore, has_certain,
+                      has_certain ? own.keys->missing.count : 0,
+                      own.keys ? own.keys->newest : own.total_writes);
   };
-  if (!is_known(a) || !is_known(b) || b.total_writes == 0) return a.total_writes > b.total_writes;
-  const auto weight = [](const KeyLoss& keys) {
-    // If each may have deleted the other's objects, the fork is at least before the newest one.
-    const bool is_certain = keys.missing.certain() + keys.changed.certain() > 0;
-    return std::tuple(is_certain ? keys.objects() : 0,
-                      is_certain || keys.objects() == 0 ? 0 : keys.newest, keys.revived.count);
-  };
-  return weight(*a.keys) > weight(*b.keys);
-}
-
-bool IsFirstPreferred(const Parting& parting) {
-  if (parting.first.is_restore || parting.second.is_restore) return parting.first.is_restore;
-  return HasMoreToLose(parting.first, parting.second);
+  return weight(parting) > weight(parting.Reversed());
 }
 
 bool DoesRestoreStand(const Parting& parting) {
-  if (!parting.first.is_restore || !parting.second.serves) return parting.first.is_restore;
   // Emptied members bootstrap a cluster by themselves, which is not the old one.
-  return !parting.has_common_past && (parting.first.serves || !MayHaveOwnObjects(parting.second));
+  return parting.first.is_restore &&
+         (!parting.second.serves || (!parting.has_common_past && !parting.second.matters()));
 }
 
 bool NeedsChoice(const Parting& parting) {
-  const OwnPart& first = parting.first;
-  const OwnPart& second = parting.second;
   if (parting.is_one_history()) return false;
-  if (first.is_restore) return !DoesRestoreStand(parting);
-  // A cluster may have been rolled back by other means, to bring deleted objects back.
-  const bool has_brought_back = second.serves && !first.serves && second.keys &&
-                                second.keys->deleted.count > 0 && !parting.is_explained;
-  return has_brought_back || (MayHaveOwnObjects(second) && first.matters());
+  if (parting.first.is_restore) return !DoesRestoreStand(parting);
+  const Fact loses = HasObjectsToLose(parting.Reversed());
+  return loses.is_yes() || (!loses.is_no() && parting.first.matters());
 }
 
 }  // namespace rescue::etcd

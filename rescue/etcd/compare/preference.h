@@ -5,17 +5,17 @@
 
 namespace rescue::etcd {
 
-// Whether more is lost by giving up `a` than by giving up `b`. Objects come before deletions, and
-// heartbeats never count. Only where the keys are unknown does the number of writes decide.
-bool HasMoreToLose(const OwnPart& a, const OwnPart& b);
+// Whether giving up the first copy loses objects, or undoes what may be a restore. How many objects
+// does not matter, and heartbeats never count.
+Fact HasObjectsToLose(const Parting& parting);
 
-// A restore is a decision that a person has made, so newer writes elsewhere do not overrule it.
-bool IsFirstPreferred(const Parting& parting);
+// The order in which two histories are shown. Where NeedsChoice is true, it decides nothing.
+bool IsListedFirst(const Parting& parting);
 
-// Whether the first copy is a restore, and the other has not gone on with a quorum of its own.
+// Whether the first copy is a recorded restore, and the other has not gone on with a quorum.
 bool DoesRestoreStand(const Parting& parting);
 
-// Whether keeping the first copy has to be the operator's choice, even if it is preferred.
+// Whether keeping the first copy has to be the operator's choice.
 bool NeedsChoice(const Parting& parting);
 
 }  // namespace rescue::etcd

@@ -1,8 +1,9 @@
 #include "rescue/etcd/compare/read_keys.h"
 
-#include "rescue/common/base/activity.h"
 #include "rescue/common/edit/overlay.h"
 #include "rescue/etcd/compare/key_index_builder.h"
+#include "rescue/etcd/inspect/key_history.h"
+#include "rescue/etcd/mvcc/online_sweep.h"
 #include "rescue/etcd/mvcc/wal_interpreter.h"
 
 namespace rescue::etcd {
@@ -10,9 +11,7 @@ namespace {
 
 // A replay holds about 400 bytes for each key.
 constexpr std::size_t kMaxReplayedKeys = 150'000;
-// A running etcd commits every 100 ms, and a part has to be read between two commits.
-constexpr std::size_t kBytesInPart = kMiB;
-constexpr int kAttemptsForPart = 200;
+
 constexpr int kAttemptsForDatabase = 3;
 
 // Visits the requests after the entry `after`, whatever their outcome was.
@@ -28,86 +27,73 @@ Status ForEachLoggedRequest(const FileView& data, const Findings& findings, std:
   return {};
 }
 
-// The database's state of the keys that the end of the WAL refers to.
+// The database's state of the keys on which the requests at the end of the WAL depend.
 class StatesBeforeTail {
  public:
   void Want(const KeyRequest& request) {
-    ForEachWrite(request, [&](const Operation& write) {
-      if (!write.range_end.empty()) ranges_.emplace(write.key, write.range_end);
-      states_.try_emplace(std::string(write.key));
+    if (request.kind == RequestKind::kLeaseRevoke) revoked_.insert(request.lease);
+    ForEachKeyRange(request.operation, [&](std::string_view key, std::string_view range_end) {
+      hashes_.insert(HashOfKey(key));
+      if (!range_end.empty()) ranges_.emplace(key, range_end);
     });
-    for (const Condition& condition : request.operation.comparisons) {
-      states_.try_emplace(std::string(condition.key));
-    }
   }
 
-  void Offer(const HeldRecord& record) {
-    if (states_.empty()) return;
-    const bool is_wanted =
-        states_.contains(record.key) || std::ranges::any_of(ranges_, [&](const auto& range) {
-          return IsInRange(range.first, range.second, record.key);
-        });
-    if (!is_wanted) return;
-    auto& [revision, state] = states_[record.key];
-    if (record.revision < revision) return;
-    revision = record.revision;
-    state = record.state;
+  // Records may come in any order.
+  void Offer(std::string_view key, Revision revision, const KeyState& state) {
+    if (hashes_.empty() && revoked_.empty()) return;
+    const auto has_key = [&](const auto& range) {
+      return IsInRange(range.first, range.second, key);
+    };
+    if (revoked_.contains(state.lease)) hashes_.insert(HashOfKey(key));
+    if (!hashes_.contains(HashOfKey(key)) && std::ranges::none_of(ranges_, has_key)) return;
+    auto& newest = states_[std::string(key)];
+    if (revision >= newest.first) newest = {revision, state};
   }
 
-  std::optional<KeyState> Find(std::string_view key) const {
-    const auto found = states_.find(std::string(key));
-    return found == states_.end() ? std::nullopt : std::optional(found->second.second);
-  }
-
-  void ForEachInRange(const Operation& range,
-                      const std::function<void(std::string_view)>& visit) const {
-    for (const auto& entry : states_) {
-      if (IsInRange(range.key, range.range_end, entry.first)) visit(entry.first);
+  void MoveInto(KeySpace& space) {
+    for (auto it = states_.begin(); it != states_.end(); it = states_.erase(it)) {
+      space.Take({}, {.records = {{it->first, it->second.second, std::nullopt}}});
     }
   }
 
  private:
-  std::unordered_map<std::string, std::pair<Revision, KeyState>> states_;
+  std::unordered_set<std::uint64_t> hashes_;
+  std::unordered_set<std::uint64_t> revoked_;
   std::set<std::pair<std::string, std::string>> ranges_;
+  std::unordered_map<std::string, std::pair<Revision, KeyState>> states_;
 };
 
 class MemberKeyReader {
  public:
-  MemberKeyReader(const FileView& data, const Findings& findings)
-      : data_(data), findings_(findings) {}
+  MemberKeyReader(const FileView& data, const Findings& findings, const KeyReading& reading)
+      : data_(data), findings_(findings), reading_(reading) {}
 
-  // Returns null if the database has changed too much meanwhile.
-  std::shared_ptr<KeyIndex> ReadDatabaseAndTail(const std::optional<HashOptions>& options,
-                                                std::optional<KeySpaceHash>& hash) &&;
-  // Returns null unless the WAL begins with the cluster's first entry.
-  std::shared_ptr<KeyIndex> ReplayWal() &&;
+  // The result has no keys if the database has changed too much meanwhile.
+  KeysAndHash ReadDatabaseAndTail() &&;
+  // The result has no keys unless the WAL begins with the cluster's first entry.
+  KeysAndHash ReplayWal() &&;
 
  private:
-  enum class Outcome { kMore, kDone, kCorrupt, kChanged };
-
   Result<bolt::Database> OpenDatabase();
-  Outcome Sweep(const std::optional<HashOptions>& options);
-  Outcome ReadInParts();
-  std::optional<KeySpaceHash> FinishHash();
-  Outcome ReadPart(const bolt::Database& database);
-  Outcome ReadStablePart();
+  Status ReadRecords();
   void ReadAroundDamage();
-  void Take(const HeldRecord& record);
-  void Replay(WalStart start);
-  std::shared_ptr<KeyIndex> Finish(bool is_corrupt);
+  void Take(const KeyOutline& record);
+  Status ReplayTail();
+  Status Replay(KeySpace space, std::uint64_t after);
+  void FollowLeasesAndUsers(const KeyRequest& request);
+  KeysAndHash Finish(bool is_corrupt);
 
   const FileView& data_;
   const Findings& findings_;
+  const KeyReading& reading_;
   std::unique_ptr<ReadableFile> file_;
   KeyIndexBuilder builder_;
   StatesBeforeTail before_;
-  std::vector<HeldRecord> part_;  // Its elements are reused, so only `part_size_` are valid.
-  std::size_t part_size_ = 0;
-  Revision next_;
-  std::optional<KeySpaceHasher> hasher_;
-  std::optional<RevisionBounds> bounds_;  // when the first part was read
   std::uint64_t revision_ = 1;
+  std::uint64_t compacted_ = 0;
+  AuthState auth_;
   std::string gap_;
+  KeysAndHash result_;
 };
 
 Result<bolt::Database> MemberKeyReader::OpenDatabase() {
@@ -115,105 +101,40 @@ Result<bolt::Database> MemberKeyReader::OpenDatabase() {
   return bolt::Database::Open(*file_);
 }
 
-void MemberKeyReader::Take(const HeldRecord& record) {
-  builder_.Add(record.key, record.revision.main, record.state);
-  before_.Offer(record);
+void MemberKeyReader::Take(const KeyOutline& record) {
+  const KeyState state = StateOf(record);
+  builder_.Add(AsText(record.key), record.revision.main, state);
+  before_.Offer(AsText(record.key), record.revision, state);
 }
 
-MemberKeyReader::Outcome MemberKeyReader::Sweep(const std::optional<HashOptions>& options) {
-  const auto database = OpenDatabase();
-  if (!database || database->meta() != findings_.backend->meta) return Outcome::kMore;
-  const auto bounds = ReadRevisionBounds(*database);
-  const auto bucket = database->FindBucket(AsBytes(kKeyBucket));
-  if (!bounds || bounds->latest > revision_ || !bucket || !*bucket) return Outcome::kMore;
-  if (options) {
-    if (auto hasher = KeySpaceHasher::For(*database, *options)) hasher_ = *std::move(hasher);
+Status MemberKeyReader::ReadRecords() {
+  const std::string& path = findings_.backend_path;
+  ASSIGN_OR_RETURN(const RevisionBounds before, ReadBoundsBeside(data_, path));
+  compacted_ = before.compacted;
+  std::optional<KeySpaceHasher> hasher;
+  if (const auto database = OpenDatabase(); database && reading_.hash) {
+    if (auto made = KeySpaceHasher::For(*database, *reading_.hash)) hasher = *std::move(made);
   }
-  HeldRecord held;
   const OutlineRequest request{
-      .last = revision_, .value_crc = true, .raw_crc = hasher_.has_value()};
-  const bolt::Swept swept = SweepOutlines(**bucket, request, [&](const KeyOutline& record) {
-    if (hasher_) hasher_->Add(record);
-    held.revision = record.revision;
-    held.key = AsText(record.key);
-    held.state = StateOf(record);
-    Take(held);
-    next_ = {record.revision.main, record.revision.sub + 1};
+      .first = reading_.after, .last = revision_, .value_crc = true, .raw_crc = hasher.has_value()};
+  const auto take = [&](const KeyOutline& record) {
+    if (hasher) hasher->Add(record);
+    Take(record);
     return true;
-  });
-  if (swept.records > 0) bounds_ = *bounds;
-  return swept.is_finished ? Outcome::kDone : Outcome::kMore;
-}
-
-MemberKeyReader::Outcome MemberKeyReader::ReadInParts() {
-  const bolt::Meta& meta = findings_.backend->meta;
-  const std::uint64_t pages = findings_.check ? findings_.check->reachable : meta.high_water_mark;
-  Activity activity("reading the keys", pages * meta.page_size);
-  Outcome outcome = Outcome::kMore;
-  for (; outcome == Outcome::kMore; activity.Advance(kBytesInPart)) outcome = ReadStablePart();
-  return outcome;
-}
-
-std::optional<KeySpaceHash> MemberKeyReader::FinishHash() {
-  const auto hasher = std::exchange(hasher_, std::nullopt);
-  if (!hasher) return std::nullopt;
-  const auto database = OpenDatabase();
-  if (!database || database->meta() != findings_.backend->meta) return std::nullopt;
-  const auto hash = hasher->Finish(*database);
-  return hash ? std::optional(*hash) : std::nullopt;
-}
-
-MemberKeyReader::Outcome MemberKeyReader::ReadPart(const bolt::Database& database) {
-  part_size_ = 0;
-  const auto bucket = database.FindBucket(AsBytes(kKeyBucket));
-  if (!bucket || !*bucket) return bucket ? Outcome::kDone : Outcome::kCorrupt;
-  Outcome outcome = Outcome::kDone;
-  std::size_t bytes = 0;
-  const auto visit = [&](ByteView key, ByteView value, bool /*is_bucket*/) {
-    const auto record = DecodeKeyRecord(key, value);
-    if (!record) outcome = Outcome::kCorrupt;
-    if (!record || record->revision.main > revision_) return false;
-    if (part_size_ == part_.size()) part_.emplace_back();
-    HeldRecord& held = part_[part_size_++];
-    held.revision = record->revision;
-    held.key = AsText(record->key);
-    held.state = StateOf(*record);
-    if (hasher_) hasher_->Add(OutlineOf(*record, {.raw_crc = true}));
-    bytes += key.size() + value.size();
-    if (bytes >= kBytesInPart) outcome = Outcome::kMore;
-    return outcome != Outcome::kMore;
   };
-  const auto from = EncodeRevision(next_);
-  if (!(*bucket)->ForEach(visit, ByteView(from).first(kRevisionSize))) return Outcome::kCorrupt;
-  // A corrupt branch may lead back to records that were read before.
-  return part_size_ > 0 && part_[0].revision < next_ ? Outcome::kCorrupt : outcome;
-}
+  RETURN_IF_ERROR(SweepBesideEtcd(data_, path, request, ForOutlines(request, take)));
 
-// etcd overwrites no page of a tree before it has committed the next one. A compaction may remove a
-// deletion whose put has been read already, so none may run between the first part and the last.
-MemberKeyReader::Outcome MemberKeyReader::ReadStablePart() {
-  for (int attempt = 0; attempt < kAttemptsForPart; ++attempt) {
-    const auto database = OpenDatabase();
-    if (!database) return Outcome::kCorrupt;
-    const auto bounds = ReadRevisionBounds(*database);
-    const Outcome outcome = bounds ? ReadPart(*database) : Outcome::kCorrupt;
-    if (const auto now = OpenDatabase(); !now || now->meta() != database->meta()) {
-      hasher_.reset();  // It would see this part twice.
-      continue;
-    }
-    if (outcome == Outcome::kCorrupt) return outcome;
-    const bool is_compacting =
-        bounds_ && (bounds->compacted != bounds_->compacted ||
-                    (bounds_->compaction_pending && database->meta() != findings_.backend->meta));
-    if (is_compacting || bounds->compacted > revision_) break;
-    if (!bounds_) bounds_ = *bounds;
-    for (const HeldRecord& record : std::span(part_).first(part_size_)) {
-      Take(record);
-      next_ = {record.revision.main, record.revision.sub + 1};
-    }
-    return outcome;
+  const auto database = OpenDatabase();
+  if (database && database->meta() == findings_.backend->meta) {
+    if (!hasher) return {};
+    if (const auto hash = hasher->Finish(*database)) result_.hash = *hash;
+    return {};
   }
-  return Outcome::kChanged;
+  // A compaction may have removed a deletion whose put had been read already.
+  ASSIGN_OR_RETURN(const RevisionBounds after, ReadBoundsBeside(data_, path));
+  result_.is_outdated =
+      before.compaction_pending || after.compacted != compacted_ || compacted_ > revision_;
+  return {};
 }
 
 // Only a walk from the newest record to the oldest skips corrupt pages.
@@ -223,51 +144,84 @@ void MemberKeyReader::ReadAroundDamage() {
   if (!bucket || !*bucket) return;
   (void)(*bucket)->ForEachBack([&](ByteView key, ByteView value, bool /*is_bucket*/) {
     const auto record = DecodeKeyRecord(key, value);
-    if (record && record->revision.main <= revision_) Take(HeldOf(*record));
+    if (record && record->revision.main <= revision_) Take(OutlineOf(*record, {.value_crc = true}));
     return true;
   });
 }
 
+Status MemberKeyReader::ReplayTail() {
+  const Backend& backend = *findings_.backend;
+  KeySpace space;
+  KeyRequest grant;
+  grant.kind = RequestKind::kLeaseGrant;
+  for (const Lease& lease : backend.leases) {
+    grant.lease = lease.id;
+    space.Take(grant, {});
+  }
+  before_.MoveInto(space);
+  ASSIGN_OR_RETURN(space.admission(), Admission::After(data_, *findings_.log,
+                                                       backend.consistent_index, RulesOf(backend)));
+  return Replay(std::move(space), backend.consistent_index);
+}
+
+// A request about users counts even if etcd has rejected it, so that no loss is overlooked.
+void MemberKeyReader::FollowLeasesAndUsers(const KeyRequest& request) {
+  if (request.kind == RequestKind::kLeaseGrant)
+    builder_.AddLease({request.lease, request.lease_ttl});
+  if (request.enables_users) {
+    auth_.is_enabled = true;
+  } else if (ChangesUsers(request.auth_field)) {
+    ++auth_.revision;
+    if (request.auth_field == kAuthDisableField) auth_.is_enabled = false;
+  }
+}
+
 // A write above the commit index on disk is included, because it may have been acknowledged.
-void MemberKeyReader::Replay(WalStart start) {
-  auto wal = WalInterpreter::Open(data_, *findings_.log, std::move(start));
-  bool is_exact = true;
-  const auto take = [&](const InterpretedEntry& entry) {
-    is_exact = is_exact && entry.is_exact && !entry.is_open &&
-               entry.index <= findings_.CommitIndex() &&
-               std::ranges::all_of(entry.records, &WrittenRecord::is_exact);
-    if (is_exact) revision_ = std::max(revision_, entry.revision);
-    const std::uint64_t revision = is_exact ? revision_ : std::max(entry.revision, revision_ + 1);
-    ForEachWrite(entry.request, [&](const Operation& write) {
-      if (!entry.is_open || write.range_end.empty()) return;
-      before_.ForEachInRange(write, [&](std::string_view key) {
-        builder_.Add(key, revision, {}, /*is_presumed=*/true);
-      });
-    });
-    for (const WrittenRecord& record : entry.records) {
+Status MemberKeyReader::Replay(KeySpace space, std::uint64_t after) {
+  const std::size_t max_keys = space.keys().size() + kMaxReplayedKeys;
+  const std::uint64_t committed = reading_.through.value_or(findings_.CommitIndex());
+  const HeldRecords none{{}, [](std::uint64_t) { return true; }};
+  KeyReplay replay(std::move(space), revision_, none);
+  raftlog::EntryReader reader(data_, *findings_.log);
+  bool& is_exact = result_.is_exact;
+  for (const raftlog::EntryRef& entry : findings_.log->entries) {
+    if (entry.index <= after || entry.index > reading_.through.value_or(entry.index)) continue;
+    ASSIGN_OR_RETURN(const auto request, ReadKeyRequest(reader, entry));
+    if (!request) continue;
+    FollowLeasesAndUsers(*request);
+    const Applied applied = replay.Apply(*request);
+    is_exact = is_exact && applied.is_exact && !applied.is_open && entry.index <= committed;
+    if (is_exact) revision_ = std::max(revision_, applied.revision);
+    const std::uint64_t revision = is_exact ? revision_ : std::max(applied.revision, revision_ + 1);
+    for (const WrittenRecord& record : applied.records) {
       builder_.Add(record.key, revision, record.state, !is_exact);
+      if (reading_.on_logged_write) reading_.on_logged_write(record);
     }
-    if (wal->state().space().keys().size() <= kMaxReplayedKeys) return true;
+    if (replay.space().keys().size() <= max_keys) continue;
     gap_ = "the WAL has too many keys to replay";
-    return false;
-  };
-  const Status replayed = wal ? wal->ForEach(take) : Fail(wal.error());
-  if (!replayed) gap_ = replayed.error().message;
+    is_exact = false;
+    break;
+  }
+  return {};
 }
 
-std::shared_ptr<KeyIndex> MemberKeyReader::Finish(bool is_corrupt) {
-  auto index = std::make_shared<KeyIndex>(
-      std::move(builder_).Finish(revision_, bounds_ ? bounds_->compacted : 0));
-  index->is_corrupt = index->is_corrupt || is_corrupt;
-  if (!gap_.empty()) index->gap = std::move(gap_);
-  return index;
+KeysAndHash MemberKeyReader::Finish(bool is_corrupt) {
+  result_.keys = std::make_shared<KeyIndex>(std::move(builder_).Finish(revision_, compacted_));
+  KeyIndex& index = *result_.keys;
+  index.is_corrupt = index.is_corrupt || is_corrupt;
+  index.auth = auth_;
+  if (!gap_.empty()) index.gap = std::move(gap_);
+  return std::move(result_);
 }
 
-std::shared_ptr<KeyIndex> MemberKeyReader::ReadDatabaseAndTail(
-    const std::optional<HashOptions>& options, std::optional<KeySpaceHash>& hash) && {
+KeysAndHash MemberKeyReader::ReadDatabaseAndTail() && {
   const Backend& backend = *findings_.backend;
   const std::uint64_t applied = backend.consistent_index;
-  revision_ = std::max({backend.latest.main, backend.compacted, std::uint64_t{1}});
+  revision_ = backend.revision();
+  compacted_ = backend.compacted;
+  auth_ = AuthStateOf(backend.users);
+  for (const Lease& lease : backend.leases) builder_.AddLease(lease);
+
   const auto& log = findings_.log;
   const bool has_tail = log && (log->entries.empty() || log->entries.front().index <= applied + 1);
   if (!has_tail) gap_ = "the database is older than the WAL";
@@ -281,33 +235,26 @@ std::shared_ptr<KeyIndex> MemberKeyReader::ReadDatabaseAndTail(
                                [&](const KeyRequest& it) { before_.Want(it); });
   }
 
-  Outcome outcome = Sweep(options);
-  if (outcome == Outcome::kMore) outcome = ReadInParts();
-  if (outcome == Outcome::kDone) hash = FinishHash();
-  if (outcome == Outcome::kChanged) return nullptr;
-  if (outcome == Outcome::kCorrupt) ReadAroundDamage();
-  if (!bounds_) bounds_ = RevisionBounds{.compacted = backend.compacted};
-
-  if (has_tail) {
-    StoredRules rules = RulesOf(backend);
-    rules.index = applied;
-    Replay({.after = applied,
-            .revision = revision_,
-            .keys = [&](std::string_view key) { return before_.Find(key); },
-            .rules = rules});
+  const bool is_readable = findings_.backend_path.empty() || ReadRecords();
+  if (result_.is_outdated) return std::move(result_);
+  if (!is_readable) ReadAroundDamage();
+  if (const Status replayed = has_tail ? ReplayTail() : Status(); !replayed) {
+    gap_ = replayed.error().message;
+    result_.is_exact = false;
+    result_.is_outdated = IsNotFound(replayed.error()) || replayed.error().code == "log-changed";
   }
-  const bool is_corrupt = outcome == Outcome::kCorrupt || !findings_.recovery.cause.empty();
-  if (is_corrupt) gap_ = "the database is corrupt";
+  const bool is_corrupt = !is_readable || !findings_.recovery.cause.empty();
+  // Without all leases, a put in the WAL may seem to have been rejected.
+  if (is_corrupt || !backend.problems.empty()) gap_ = "the database is corrupt";
   return Finish(is_corrupt);
 }
 
-std::shared_ptr<KeyIndex> MemberKeyReader::ReplayWal() && {
+KeysAndHash MemberKeyReader::ReplayWal() && {
   if (!findings_.log || findings_.log->Find(1) == nullptr || BeganWithARestore(*findings_.log) ||
       findings_.log->entries.size() != findings_.LastIndex()) {
-    return nullptr;
+    return {};
   }
-  Replay({});
-  if (!gap_.empty()) return nullptr;
+  if (!Replay(KeySpace(), 0) || !gap_.empty()) return {};
   gap_ = "the database is missing or corrupt, so only the WAL was read";
   // The WAL does not show the revision bump of a rescue.
   return Finish(/*is_corrupt=*/findings_.LedAloneFrom() != 0);
@@ -315,25 +262,32 @@ std::shared_ptr<KeyIndex> MemberKeyReader::ReplayWal() && {
 
 }  // namespace
 
+AuthState AuthStateOf(const Users& users) {
+  return {std::max<std::uint64_t>(users.revision, 1), users.are_in_force};
+}
+
 std::shared_ptr<KeyIndex> ReadKeys(const FileView& data, const Findings& findings) {
-  return ReadKeysAndHash(data, findings, std::nullopt).keys;
+  return ReadKeysAndHash(data, findings, {}).keys;
 }
 
 KeysAndHash ReadKeysAndHash(const FileView& data, const Findings& findings,
-                            const std::optional<HashOptions>& hash) {
-  const auto recovered = edit::MakeOverlay(data, findings.amends);
+                            const KeyReading& reading) {
+  Result<std::unique_ptr<FileView>> recovered;
+  if (!findings.amends.empty()) recovered = edit::MakeOverlay(data, findings.amends);
   if (!recovered) return {};
   const FileView& files = findings.amends.empty() ? data : **recovered;
   KeysAndHash read;
-  std::shared_ptr<KeyIndex>& index = read.keys;
-  for (int attempt = 0; findings.backend && !index && attempt < kAttemptsForDatabase; ++attempt) {
-    index = MemberKeyReader(files, findings).ReadDatabaseAndTail(hash, read.hash);
+  for (int attempt = 0; findings.backend && !read.keys && attempt < kAttemptsForDatabase;
+       ++attempt) {
+    read = MemberKeyReader(files, findings, reading).ReadDatabaseAndTail();
   }
   const bool lacks_records =
-      index ? index->is_corrupt && findings.amends.empty() : !findings.backend;
-  auto replayed = lacks_records ? MemberKeyReader(files, findings).ReplayWal() : nullptr;
-  if (replayed && (!index || replayed->revision >= index->revision)) index = std::move(replayed);
-  return read;
+      read.keys ? read.keys->is_corrupt && findings.amends.empty() : !findings.backend;
+  if (!lacks_records) return read;
+  KeysAndHash replayed = MemberKeyReader(files, findings, reading).ReplayWal();
+  replayed.hash = read.hash;
+  return replayed.keys && (!read.keys || replayed.keys->revision >= read.keys->revision) ? replayed
+                                                                                         : read;
 }
 
 void MarkUnloggedValues(const FileView& data, const Findings& findings, KeyIndex& index) {

@@ -5,6 +5,7 @@
 #include "rescue/etcd/compare/key_index.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/mvcc/keyspace.h"
+#include "rescue/etcd/mvcc/replay.h"
 
 namespace rescue::etcd {
 
@@ -12,14 +13,23 @@ namespace rescue::etcd {
 // could not be read. Returns null if nothing could.
 std::shared_ptr<KeyIndex> ReadKeys(const FileView& data, const Findings& findings);
 
-// The same, with the database's hash from the same pass. That is missing if the database is corrupt,
-// or changes meanwhile.
+struct KeyReading {
+  std::optional<HashOptions> hash = {};  // to hash the database in the same pass
+  // The WAL is read up to this entry, and counts as committed that far.
+  std::optional<std::uint64_t> through = {};
+  std::uint64_t after = 0;  // The database's records up to this revision are skipped.
+  std::function<void(const WrittenRecord&)> on_logged_write = {};
+};
 struct KeysAndHash {
   std::shared_ptr<KeyIndex> keys;
-  std::optional<KeySpaceHash> hash;
+  std::optional<KeySpaceHash> hash;  // absent if the database is corrupt, or changes meanwhile
+  bool is_exact = true;              // The outcome of every request in the WAL is known.
+  bool is_outdated = false;  // etcd has compacted records or purged entries that were needed.
 };
 KeysAndHash ReadKeysAndHash(const FileView& data, const Findings& findings,
-                            const std::optional<HashOptions>& hash);
+                            const KeyReading& reading);
+
+AuthState AuthStateOf(const Users& users);
 
 // Sets KeyVersion::is_unlogged. The WAL has checksums, so it shows whether a record that differs
 // from another copy's was written or is corrupt.

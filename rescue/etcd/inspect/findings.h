@@ -88,7 +88,8 @@ struct NodeEtcd {
     bool operator==(const Owner&) const = default;
   };
   std::optional<Owner> owner = {};  // gets the files that would otherwise be root's
-  // What etcd calls itself if no option and no old data say so.
+  bool has_sidecar = false;         // etcd-backup-restore validates the data before each start
+                                    // What etcd calls itself if no option and no old data say so.
   std::string name = {};
   std::vector<std::string> peer_urls = {};
 
@@ -228,9 +229,7 @@ struct InspectOptions {
   // Give what could be read, when something could not, and say so in Findings::read_error: to be
   // shown, not to decide by.
   bool partial = false;
-  // In the place of the check: an earlier one that found all pages sound. Only etcd may have written
-  // since. Records are compared with the log as after any check.
-  const bolt::CheckReport* checked = nullptr;
+
   // Whether to compare the database with the WAL, and to look for a usable state if it is corrupt
   // (recovery.h). The default is `check_backend`.
   std::optional<bool> recover = {};

@@ -69,12 +69,7 @@ void PreferReceivedBackend(const FileView& data, const std::vector<std::uint64_t
 void CheckBackend(const FileView& data, const FileView& unwatched, const InspectOptions& options,
                   Findings& findings) {
   if (!findings.backend || !options.check_backend) return;
-  if (options.checked != nullptr) {
-    findings.check = *options.checked;
-    // Etcd may have taken free pages.
-    if (findings.check->meta != findings.backend->meta) findings.check->free_runs.clear();
-    return;
-  }
+
   const auto file = data.Open(findings.backend_path);
   const auto first_pass = unwatched.Open(findings.backend_path);
   bolt::CheckOptions check_options;
@@ -352,7 +347,7 @@ Result<Findings> InspectAndRecover(const FileView& data, const FileView& unwatch
   ASSIGN_OR_RETURN(Findings found, InspectFiles(data, unwatched, options, {}));
   InspectOptions thorough = options;
   thorough.check_backend = true;
-  thorough.checked = nullptr;
+
   return RecoverDatabase(data, unwatched, std::move(found),
                          [&](const Findings& earlier, edit::EditList edits, Recovery recovery) {
                            thorough.earlier = &earlier;

@@ -22,7 +22,7 @@ ReadProgress::ReadProgress(const FileView& data, const InspectOptions& options,
                            const std::optional<Backend>& backend)
     : data_(data), options_(options) {
   if (!options.progress) return;
-  if (backend && options.check_backend && options.checked == nullptr) {
+  if (backend && options.check_backend) {
     database_bytes_ = backend->meta.high_water_mark * backend->meta.page_size;
   }
   // ReadLog reports what cannot be listed or opened.

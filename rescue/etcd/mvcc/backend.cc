@@ -165,7 +165,12 @@ void ReadAlarmsUsersLeases(BucketReader& reader, Backend& backend) {
     backend.alarms.push_back(*alarm);
   });
   backend.users = UsersOf(reader);
-  reader.Visit("lease", [&](ByteView, ByteView) { ++backend.leases; });
+  reader.Visit("lease", [&](ByteView id, ByteView record) {
+    Lease& lease = backend.leases.emplace_back();
+    lease.id = ByteReader(id).Read<ub64>().value_or(ub64(0));
+    // The page check reports a record that cannot be decoded.
+    (void)ReadMessage(record, "lease", Field{2, lease.ttl});
+  });
 }
 
 Status ReadLatestRevision(const bolt::Database& database, Backend& backend) {

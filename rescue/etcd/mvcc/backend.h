@@ -14,6 +14,11 @@
 
 namespace rescue::etcd {
 
+struct Lease {
+  std::uint64_t id = 0;
+  std::uint64_t ttl = 0;  // in seconds
+};
+
 struct Backend {
   std::uint64_t file_size = 0;
   bolt::Meta meta;
@@ -36,9 +41,12 @@ struct Backend {
   std::uint64_t compacted = 0;    // revisions up to this one are compacted or scheduled to be
   std::vector<Alarm> alarms;
   Users users;
-  std::uint64_t leases = 0;
+  std::vector<Lease> leases;
 
   std::vector<std::string> problems;  // records that could not be understood, one line each
+
+  // An empty key space is at revision 1, and a compaction may have removed the newest deletions.
+  std::uint64_t revision() const { return std::max({latest.main, compacted, std::uint64_t{1}}); }
 };
 
 Users ReadUsers(const bolt::Database& database);

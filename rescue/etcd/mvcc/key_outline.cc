@@ -27,16 +27,6 @@ ByteView TakePackedBytes(std::string_view& packed) {
   return AsBytes(std::exchange(packed, packed.substr(size)).substr(0, size));
 }
 
-bolt::Swept SweepRevisions(const bolt::Bucket& keys, const OutlineRequest& revisions,
-                           bolt::SweepRequest request) {
-  const Bytes from = StartOfRevision(revisions.first);
-  const Bytes until =
-      revisions.last == OutlineRequest::kNewest ? Bytes() : StartOfRevision(revisions.last + 1);
-  request.from = from;
-  request.until = until;
-  return bolt::Sweep(keys, request);
-}
-
 }  // namespace
 
 // The revisions are stored as their distance from the main one, which is usually small.
@@ -75,39 +65,48 @@ Bytes StartOfRevision(std::uint64_t main) {
   return ToBytes(ByteView(encoded).first(main == 0 ? 0 : kRevisionSize));
 }
 
-bolt::Swept SweepOutlines(const bolt::Bucket& keys, const OutlineRequest& request,
-                          const std::function<bool(const KeyOutline&)>& visit) {
-  const auto extract = [&](ByteView key, ByteView value, std::string& packed) {
+bolt::Swept SweepRevisions(const bolt::Bucket& keys, const OutlineRequest& revisions,
+                           bolt::SweepRequest request) {
+  const Bytes from = StartOfRevision(revisions.first);
+  const Bytes until =
+      revisions.last == OutlineRequest::kNewest ? Bytes() : StartOfRevision(revisions.last + 1);
+  request.from = from;
+  request.until = until;
+  return bolt::Sweep(keys, request);
+}
+
+bolt::SweepRequest ForOutlines(const OutlineRequest& request,
+                               const std::function<bool(const KeyOutline&)>& visit) {
+  const auto extract = [=](ByteView key, ByteView value, std::string& packed) {
     const auto record = DecodeKeyRecord(key, value);
     if (record) PackOutline(OutlineOf(*record, request), packed);
     return record.has_value();
   };
-  const auto deliver = [&](std::string_view packed) {
+  const auto deliver = [=](std::string_view packed) {
     while (!packed.empty()) {
       if (!visit(TakeOutline(packed))) return false;
     }
     return true;
   };
-  return SweepRevisions(keys, request, {.extract = extract, .deliver = deliver});
+  return {.extract = extract, .deliver = deliver};
 }
 
-bolt::Swept SweepRecords(const bolt::Bucket& keys, const OutlineRequest& request,
-                         const std::function<bool(ByteView key, ByteView value)>& wants,
-                         const std::function<bool(const KeyRecord&)>& visit) {
-  const auto extract = [&](ByteView key, ByteView value, std::string& packed) {
+bolt::SweepRequest ForRecords(const std::function<bool(ByteView key, ByteView value)>& wants,
+                              const std::function<bool(const KeyRecord&)>& visit) {
+  const auto extract = [=](ByteView key, ByteView value, std::string& packed) {
     if (!wants(key, value)) return true;
     PackBytes(key, packed);
     PackBytes(value, packed);
     return IsReadable(key, value);
   };
-  const auto deliver = [&](std::string_view packed) {
+  const auto deliver = [=](std::string_view packed) {
     while (!packed.empty()) {
       const ByteView key = TakePackedBytes(packed);
       if (!visit(*DecodeKeyRecord(key, TakePackedBytes(packed)))) return false;
     }
     return true;
   };
-  return SweepRevisions(keys, request, {.extract = extract, .deliver = deliver});
+  return {.extract = extract, .deliver = deliver};
 }
 
 Status ForEachWantedRecord(const bolt::Database& database, const OutlineRequest& request,
@@ -119,7 +118,8 @@ Status ForEachWantedRecord(const bolt::Database& database, const OutlineRequest&
     const auto record = DecodeKeyRecord(key, value);
     return !record || wants(*record);
   };
-  return FinishSweep(*keys, request, SweepRecords(*keys, request, may_be_wanted, visit),
+  return FinishSweep(*keys, request,
+                     SweepRevisions(*keys, request, ForRecords(may_be_wanted, visit)),
                      [&](const KeyRecord& record) { return !wants(record) || visit(record); });
 }
 

@@ -58,13 +58,19 @@ struct OutlineRequest {
 void PackOutline(const KeyOutline& outline, std::string& packed);
 KeyOutline TakeOutline(std::string_view& packed);
 
+// A sweep delivers outlines, or whole records of which `wants` should choose a small part.
+bolt::SweepRequest ForOutlines(const OutlineRequest& request,
+                               const std::function<bool(const KeyOutline&)>& visit);
+bolt::SweepRequest ForRecords(const std::function<bool(ByteView key, ByteView value)>& wants,
+                              const std::function<bool(const KeyRecord&)>& visit);
+
 // bolt::Sweep for the key bucket.
-bolt::Swept SweepOutlines(const bolt::Bucket& keys, const OutlineRequest& request,
-                          const std::function<bool(const KeyOutline&)>& visit);
-// The same for whole records, of which `wants` should choose a small part.
-bolt::Swept SweepRecords(const bolt::Bucket& keys, const OutlineRequest& request,
-                         const std::function<bool(ByteView key, ByteView value)>& wants,
-                         const std::function<bool(const KeyRecord&)>& visit);
+bolt::Swept SweepRevisions(const bolt::Bucket& keys, const OutlineRequest& revisions,
+                           bolt::SweepRequest request);
+inline bolt::Swept SweepOutlines(const bolt::Bucket& keys, const OutlineRequest& request,
+                                 const std::function<bool(const KeyOutline&)>& visit) {
+  return SweepRevisions(keys, request, ForOutlines(request, visit));
+}
 
 // The key of the bucket at which a main revision begins; empty for 0.
 Bytes StartOfRevision(std::uint64_t main);

@@ -41,6 +41,8 @@ struct Users {
   std::map<std::string, std::vector<Permission>, std::less<>> permissions_of_role = {};
   bool is_complete = false;  // the two maps have every user and role
 
+  bool operator==(const Users&) const = default;
+
   static Users OfNewCluster() { return {.revision = 1, .administrators = {}, .is_complete = true}; }
 
   // Returns whether an administrator sent the request while exactly these users existed.

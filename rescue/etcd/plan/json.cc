@@ -53,7 +53,7 @@ json BackendJson(const Backend& backend) {
       {"removed", Ids(backend.removed)},
       {"alarms", List(backend.alarms, alarm)},
       {"auth_enabled", backend.users.are_in_force},
-      {"leases", backend.leases},
+      {"leases", backend.leases.size()},
       {"meta_problem", backend.meta_problem},
       {"problems", backend.problems},
   };
@@ -222,17 +222,13 @@ json ToJson(const Findings& findings) {
 }
 
 json ToJson(const Loss& loss) {
-  return {{"entries", loss.entries},
-          {"chosen_entries", loss.chosen},
-          {"revisions", loss.revisions},
-          {"pages", loss.pages},
-          {"records", loss.records},
-          {"v2_keys", loss.v2_keys},
-          {"unknown", loss.unknown},
-          {"writes", loss.writes},
-          {"keys", loss.keys},
-          {"text", Describe(loss)},
-          {"bound", loss.has_upper_bound() ? "at-most" : "at-least"}};
+  return {
+      {"entries", loss.entries},     {"chosen_entries", loss.chosen},
+      {"revisions", loss.revisions}, {"pages", loss.pages},
+      {"records", loss.records},     {"v2_keys", loss.v2_keys},
+      {"users", loss.users},         {"unknown", loss.unknown},
+      {"writes", loss.writes},       {"keys", loss.keys},
+      {"text", Describe(loss)},      {"bound", loss.has_upper_bound() ? "at-most" : "at-least"}};
 }
 
 json ToJson(const Advice& advice) {
@@ -299,6 +295,8 @@ json ToJson(const Plan& plan) {
                    {"kept", plan.kept},
                    {"lost", plan.lost},
                    {"lost_details", plan.lost_details},
+                   {"left_behind", plan.left_behind},
+                   {"reaches_revision", plan.state.revision},
                    {"warnings", plan.warnings},
                    {"refuses_writes", plan.refuses_writes}};
   if (plan.compaction) {
@@ -345,6 +343,9 @@ json ToJson(const Copy& survivor) {
   document["samples"] = survivor.samples;
   document["entry_samples"] = survivor.entry_samples;
   document["origin"] = Name(survivor.origin);
+  if (survivor.replaced_cluster) document["replaced_cluster"] = Hex16(*survivor.replaced_cluster);
+  document["logged_writes"] = survivor.has_logged_writes;
+  document["last_change"] = survivor.last_change;
   document["bumps"] = survivor.bumps;
   document["peer_urls"] = survivor.peer_urls;
   document["partner_urls"] = survivor.partner_urls;
@@ -382,6 +383,9 @@ Result<Copy> ReadSummary(const json& document) {
       if (origin == Name(static_cast<LogOrigin>(number)))
         survivor.origin = static_cast<LogOrigin>(number);
     }
+    survivor.replaced_cluster = ParseHex16(document.value(field = "replaced_cluster", ""));
+    survivor.has_logged_writes = document.value(field = "logged_writes", false);
+    survivor.last_change = Printable(document.value(field = "last_change", ""), 100);
     if (document.contains("keys")) {
       survivor.keys = KeysFromJson(document.at("keys"));
       if (!survivor.keys) return Fail(ErrorKind::kUsage, "bad-summary", "keys");
@@ -520,10 +524,11 @@ json ToJson(const Comparison& comparison) {
       const OwnPart& part = comparison.Lost(kept, other);
       const WriteCount& lost = part.writes;
       if (other != kept) relations[label(other)] = Name(comparison.Between(kept, other).relation);
-      if (lost.none() && !part.is_restore) continue;
+      if (lost.none() && !part.is_given_up()) continue;
       loses.push_back({{"place", label(other)},
                        {"text", DescribeChoice(label(kept), part)},
-                       {"undoes_restore", part.is_restore},
+                       {"undoes_restore", part.may_be_restore},
+                       {"users", part.has_own_users},
                        {"keys", part.keys ? ToJson(*part.keys) : json()},
                        {"at_least", lost.at_least},
                        {"at_most", lost.at_most ? json(*lost.at_most) : json()}});

@@ -145,6 +145,7 @@ json KeysToJson(const KeyIndex& index, std::size_t bytes) {
     document["answers"].push_back({write.key, std::uint64_t{write.modified}, write.value,
                                    bool{write.is_presumed}, has_had_it});
   }
+  if (index.auth) document["auth"] = {index.auth->revision, index.auth->is_enabled};
   ForEachIndexField(summary, [&](const char* name, const auto& value) { document[name] = value; });
   return document;
 }
@@ -165,6 +166,9 @@ std::shared_ptr<const KeyIndex> KeysFromJson(const json& document) {
             .is_presumed = answer.at(3).get<bool>(),
             .value = answer.at(2).get<std::uint32_t>()},
            answer.at(4).get<bool>()});
+    }
+    if (const json auth = document.value("auth", json()); !auth.is_null()) {
+      index->auth = {auth.at(0).get<std::uint64_t>(), auth.at(1).get<bool>()};
     }
     index->groups.clear();
     for (const std::string& group : document.at("groups").get<std::vector<std::string>>()) {

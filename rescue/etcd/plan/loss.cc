@@ -231,6 +231,7 @@ std::string Describe(const Loss& loss) {
   } else if (loss.entries > 0) {
     parts.push_back(Plural(loss.entries, "# WAL entry", "# WAL entries"));
   }
+  if (loss.users) parts.emplace_back("changes to users, roles or authentication");
   if (loss.v2_keys) parts.emplace_back("all keys of the v2 API");
   return parts.empty() ? "nothing that reached this disk"
                        : fmt::format("{}", fmt::join(parts, ", and "));

@@ -391,6 +391,7 @@ Result<Plan> MakePlan(const FileView& data, const Findings& findings, const Plan
   RETURN_IF_ERROR(NeedData(findings, options.strategy));
   return ReadAll(data, [&](const FileView& files) -> Result<Plan> {
     ASSIGN_OR_RETURN(Plan plan, PlanAmended(files, findings, options));
+    if (plan.strategy != Strategy::kRebuild) PromiseState(findings, plan);
     RETURN_IF_ERROR(MendFreePages(findings, plan));
     RETURN_IF_ERROR(SummarizeLoss(files, findings, plan));
     RETURN_IF_ERROR(NeedAcceptedLoss(findings, options, plan));

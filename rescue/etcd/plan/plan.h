@@ -11,6 +11,7 @@
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/inspect/startup_simulator.h"
 #include "rescue/etcd/mvcc/key_prefix.h"
+#include "rescue/etcd/plan/promise.h"
 
 namespace rescue::edit {
 class Builder;
@@ -105,29 +106,6 @@ struct PlanOptions {
   bool operator==(const PlanOptions&) const = default;
 };
 
-// What a plan gives up, in numbers.
-struct Loss {
-  std::uint64_t entries = 0;    // committed or possibly committed log entries that are not kept
-  std::uint64_t chosen = 0;     // of these, dropped because CommitLimit::kKnown was asked for
-  std::uint64_t revisions = 0;  // that these may have made, at most
-  std::uint64_t pages = 0;      // corrupt pages of the database, if it loses anything
-  std::uint64_t records = 0;    // that are missing from the database, or corrupt
-  bool unknown = false;         // more may be gone, which cannot be counted from here
-  bool v2_keys = false;         // keys of the v2 API
-  // Etcd itself has skipped writes: they are not there, whatever is done but for a rebuild.
-  bool skipped = false;
-  bool diverged = false;    // The WAL and the database each hold writes, and one side is dropped.
-  bool newer_data = false;  // Other files in the directory show a newer state.
-  bool unproven = false;    // Some of what is kept may be outdated or corrupt.
-  // All of the above, as upper bounds. If there is none, they count only what is certain.
-  std::uint64_t writes = 0;
-  std::uint64_t keys = 0;
-  bool is_unbounded = false;
-  bool has_upper_bound() const { return !is_unbounded && !unknown; }
-  bool none() const { return *this == Loss(); }
-  bool operator==(const Loss&) const = default;
-};
-
 // What PlanOptions::compact achieves. Sizes are those that etcd compares with its quota.
 struct CompactionSummary {
   std::uint64_t revision = 0;  // that is marked as compacted
@@ -145,7 +123,7 @@ struct CompactionSummary {
   bool exceeds_quota() const { return quota != 0 && size_after + wal_bytes >= quota; }
 };
 
-struct Plan {
+struct Plan : Promise {
   Strategy strategy = Strategy::kForceNewCluster;
   edit::EditList edits;     // empty: nothing to do
   std::string fingerprint;  // of the edits
@@ -188,18 +166,12 @@ struct Plan {
   std::optional<CompactionSummary> compaction;
   // New data for entries that the database has not applied, by index. Renumbering comes after this.
   std::map<std::uint64_t, Bytes> replaced_entries;
-  Loss loss;
-  AffectedKeys affected_keys;
+
   std::optional<std::uint64_t> drops_entries_after;  // WAL entries above this index are not kept
 
   // One line each, for people.
-  std::vector<std::string> kept;
-  std::vector<Prose> lost;
-  std::vector<Prose> lost_details;  // if `lost` is a summary
   std::vector<Prose> warnings;
   std::vector<Prose> lasting_warnings;  // those of them that still apply after the change
-  std::string at_risk;             // What may be lost although `loss` is none, for the main screen.
-  bool is_risk_on_others = false;  // `at_risk` is only about writes that other members may have
 
   void AddLastingWarning(const Prose& text) {
     warnings.push_back(text);

@@ -252,8 +252,7 @@ void AddDatabaseState(const Findings& findings, Plan& plan, bolt::TransactionReq
 Status AddRaise(const FileView& data, const Findings& findings, const PlanOptions& options,
                 Plan& plan, bolt::TransactionRequest& request) {
   const Backend& backend = *findings.backend;
-  // An empty key space is at revision 1, and a compaction may have removed the newest tombstones.
-  const auto latest = std::max<std::uint64_t>({backend.latest.main, backend.compacted, 1});
+  const std::uint64_t latest = backend.revision();
   plan.revision_before = plan.revision_after = latest;
   plan.renumbering = FormerRaise(findings);
   ASSIGN_OR_RETURN(plan.misleads_clients, ClientsMayKnowMore(data, findings, plan));
@@ -291,6 +290,7 @@ Status AddRaise(const FileView& data, const Findings& findings, const PlanOption
     return {};
   }
   plan.revision_after = latest + by;
+  plan.state.bump = {latest, latest + by};
   plan.renumbering = Raise(findings, latest, by, std::max<std::uint64_t>(backend.compacted, 1));
   if (options.wal_spans_bumps) plan.renumbering.earlier_bump_unit = kRevisionUnit;
   const auto encoded = EncodeRevision({plan.revision_after, 0});

@@ -271,6 +271,7 @@ Result<Plan> PlanRebuild(const FileView& data, const Findings& findings, const P
   unapplied.newer_past = findings.has_skipped ? "" : findings.newer_past;
   ASSIGN_OR_RETURN(Plan plan, PlanForceNewCluster(*fresh, unapplied, Onward(options)));
   plan.strategy = Strategy::kRebuild;
+  PromiseState(unapplied, plan);
   std::ranges::move(plan.edits, std::back_inserter(emptied.edits));
   plan.edits = BehindGuard(std::move(emptied.edits), findings.log->segments.back().path);
   plan.backend_pages = 1;  // a backend that has to be checked afterwards

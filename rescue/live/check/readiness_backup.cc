@@ -69,15 +69,15 @@ std::string FindNewerFailure(const FileView& files, const report::BackupListing&
   return {};
 }
 
-Result<bool> HasSameHistory(const FileView& files, const std::string& snapshot,
-                            const datadir::Target& target, const std::string& backend_path) {
+Result<bool> MayHaveSameHistory(const FileView& files, const std::string& snapshot,
+                                const datadir::Target& target, const std::string& backend_path) {
   if (backend_path.empty()) return true;
   ASSIGN_OR_RETURN(const auto full, backup::OpenFull(files, snapshot));
   ASSIGN_OR_RETURN(const auto theirs, bolt::Database::Open(*full));
   ASSIGN_OR_RETURN(const auto file, target.data->Open(backend_path));
   ASSIGN_OR_RETURN(const auto ours, bolt::Database::Open(*file));
-  ASSIGN_OR_RETURN(const auto kinship, backup::FindKinship(ours, theirs));
-  return kinship == backup::Kinship::kSamePast;
+  ASSIGN_OR_RETURN(const auto match, backup::MatchSnapshots(ours, theirs));
+  return !match.different;
 }
 
 Status CheckOpenBackups(const session::OpenBackups& backups, const datadir::Target& target,
@@ -99,7 +99,7 @@ Status CheckOpenBackups(const session::OpenBackups& backups, const datadir::Targ
       fmt::format("revision {} of {}", fmt::group_digits(readiness.backup_revision),
                   fmt::group_digits(readiness.revision));
   // A write by etcd can disturb the comparison, so an error is no concern.
-  if (!HasSameHistory(backups.files(), RestorablePath(backups, listing), target, backend_path)
+  if (!MayHaveSameHistory(backups.files(), RestorablePath(backups, listing), target, backend_path)
            .value_or(true)) {
     return concern(
         "the newest backup is from another cluster, or from a history that was discarded by an "

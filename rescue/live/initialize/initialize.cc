@@ -2,6 +2,8 @@
 
 #include "rescue/advice/causes/names.h"
 #include "rescue/live/initialize/validate.h"
+#include "rescue/repair/datadir/node_etcd.h"
+#include "rescue/repair/session/find_ways.h"
 
 namespace rescue::unattended {
 namespace {
@@ -11,8 +13,8 @@ using session::MemberList;
 using session::OpenBackups;
 
 struct StoreEnd {
-  backup::Moment newest;  // with revision 0 if nothing can be restored
-  std::string why_empty;  // set if the store has no backup at all
+  report::BackupListing listing;  // with revision 0 if nothing can be restored
+  std::string why_empty;          // set if the store has no backup at all
 };
 
 // With `verifies`, every backup is read; otherwise only their names.
@@ -36,12 +38,34 @@ Result<StoreEnd> FindStoreEnd(const Request& request, const InitializeRequest& w
   // Otherwise a member that was restored to that revision would count as behind for ever.
   std::uint64_t& revision = listing->newest.revision;
   revision = std::min(revision, options.content.to_revision.value_or(revision));
-  return StoreEnd{listing->newest, {}};
+  return StoreEnd{*std::move(listing), {}};
 }
 
-bool IsBehindBackup(const DirectoryVerdict& verdict) {
-  return verdict.survivor &&
-         report::Compare(verdict.backup.revision, *verdict.survivor) == report::WhoHasMore::kBackup;
+// Checks every page of the member, whichever validation was asked for.
+Result<etcd::WayOut> FindBestWay(Request request, const StoreEnd& store, Observer& observer) {
+  const session::BackupOptions options = std::exchange(request.change.backup, {});
+  std::vector<etcd::WayOut> ways;
+  request.command = Command::kReadOnlyTask;
+  request.look = [&](const datadir::Target& target) -> Result<std::string> {
+    ASSIGN_OR_RETURN(
+        const auto member,
+        etcd::Inspect(*target.data, {.progress = {}, .node = datadir::EtcdOfNode(target)}));
+    if (store.listing.newest.revision == 0) {
+      ASSIGN_OR_RETURN(ways, session::FindWaysOut(target, &member, {}));
+    } else {
+      ASSIGN_OR_RETURN(const auto backups, OpenBackups::Open(options, request.live));
+      ASSIGN_OR_RETURN(ways, session::FindWaysOut(target, &member, backups, store.listing));
+    }
+    return std::string("the member was compared with the backup");
+  };
+  Outcome outcome;
+  RETURN_IF_ERROR(Run(request, observer, outcome));
+  return ways.empty() ? etcd::WayOut{.kind = etcd::WayOut::Kind::kRestore} : ways.front();
+}
+
+// etcdbrctl's RevisionConsistencyError. It only raises the question: the keys decide.
+bool MayBeBehindBackup(const DirectoryVerdict& verdict) {
+  return verdict.survivor && verdict.survivor->backend < verdict.backup.revision;
 }
 
 // A member that has other voters gets what it lacks from its leader, so it may be behind the backup.
@@ -49,16 +73,22 @@ Result<StoreEnd> CompareWithStore(const Request& request, const InitializeReques
                                   bool is_only_voter, Observer& observer,
                                   DirectoryVerdict& verdict) {
   ASSIGN_OR_RETURN(StoreEnd store, FindStoreEnd(request, wanted, /*verifies=*/false, observer));
-  verdict.backup = store.newest;
-  if (verdict.state != DirectoryState::kValid || !IsBehindBackup(verdict)) return store;
+  verdict.backup = store.listing.newest;
+  if (verdict.state != DirectoryState::kValid || !MayBeBehindBackup(verdict)) return store;
   if (!is_only_voter) {
-    verdict.reason = "the member is behind the backup, and will catch up with the other members";
+    verdict.reason = "the database is behind the backup, and will catch up with the other members";
     return store;
   }
   if (wanted.validation == Validation::kFull) {
     ASSIGN_OR_RETURN(store, FindStoreEnd(request, wanted, /*verifies=*/true, observer));
-    verdict.backup = store.newest;
-    if (!IsBehindBackup(verdict)) return store;
+    verdict.backup = store.listing.newest;
+    if (!MayBeBehindBackup(verdict)) return store;
+  }
+  // Not every request in the WAL is a write.
+  if (verdict.backup.revision <= verdict.survivor->backend + verdict.survivor->log_only) {
+    if (request.change.backup.content.to_revision) return store;
+    ASSIGN_OR_RETURN(const etcd::WayOut best, FindBestWay(request, store, observer));
+    if (best.kind == etcd::WayOut::Kind::kRepair) return store;
   }
   verdict.state = DirectoryState::kBehindBackup;
   verdict.reason = fmt::format(
@@ -69,13 +99,24 @@ Result<StoreEnd> CompareWithStore(const Request& request, const InitializeReques
   return store;
 }
 
-// The diagnosis prefers a repair to a backup, unless that backup has more.
-bool IsRepairBetter(const Request& request, const Validated& validated) {
+// A repair is made if it loses nothing, or nothing that a restore would keep. Otherwise Gardener's
+// procedure expects the state of the store.
+Result<std::optional<etcd::WayOut>> ChooseRepair(const Request& request, const Validated& validated,
+                                                 const StoreEnd& store, Observer& observer) {
   const session::BackupOptions& options = request.change.backup;
-  const DirectoryVerdict& verdict = validated.verdict;
-  return validated.has_wal_repair && validated.other_voters.empty() && !options.from.empty() &&
-         !options.content.to_revision && verdict.survivor &&
-         verdict.survivor->backend >= verdict.backup.revision;
+  if (validated.verdict.cause.empty() || validated.is_empty || !validated.other_voters.empty() ||
+      options.from.empty() || options.content.to_revision) {
+    return std::nullopt;
+  }
+  ASSIGN_OR_RETURN(const etcd::WayOut best, FindBestWay(request, store, observer));
+
+  // An intact database that has gone past the store is not replaced for the sake of another history.
+  const bool keeps_enough =
+      !best.lacks_saved_writes ||
+      (!best.has_gaps && validated.verdict.survivor && !MayBeBehindBackup(validated.verdict));
+  if (best.kind != etcd::WayOut::Kind::kRepair || (best.loses_own_writes && !keeps_enough))
+    return std::nullopt;
+  return best;
 }
 
 // Returns the voters that the backup lists beside this member, if it lists this member.
@@ -152,15 +193,14 @@ Status RefuseVolume(const Request& request) {
 // Runs apply, or plan if there is no consent.
 Status RestoreOrRepair(Request request, bool may_write, Observer& observer, Initialized& done) {
   const std::string what =
-      done.repairs ? "repair the WAL"
+      done.repairs ? "repair the data"
                    : fmt::format("restore revision {} from {}", done.found.backup.revision,
                                  request.change.backup.from);
   request.command = may_write ? Command::kApply : Command::kPlan;
   if (done.repairs) {
     request.change.backup = {};
     request.change.recommend = true;
-    // The restore that was agreed to would lose the same writes, and more.
-    request.change.options.accept_loss = request.change.options.accept_cut_tail = true;
+    request.change.options.accept_cut_tail = true;
   } else {
     request.change.options.strategy = etcd::Strategy::kRestore;
     // A higher revision only raises the question. The keys decide whether the member is replaced.
@@ -193,22 +233,35 @@ Status Initialize(const Request& request, const InitializeRequest& wanted, Obser
     done.found = validated.verdict;
     return refused;
   }
-  ASSIGN_OR_RETURN(const StoreEnd store,
-                   CompareWithStore(request, wanted, validated.other_voters.empty(), observer,
-                                    validated.verdict));
+  ASSIGN_OR_RETURN(
+      const StoreEnd store,
+      CompareWithStore(place, wanted, validated.other_voters.empty(), observer, validated.verdict));
   DirectoryVerdict& found = done.found = validated.verdict;
   if (!store.why_empty.empty())
     found.reason += (found.reason.empty() ? "" : "; ") + store.why_empty;
+  if (const auto& obstacle = store.listing.obstacle; obstacle && found.backup.revision > 0) {
+    found.reason += fmt::format("{}later backups cannot be restored: {}",
+                                found.reason.empty() ? "" : "; ", obstacle->message);
+  }
   done.is_first_start = validated.may_be_new && !store.why_empty.empty();
   if (found.state == DirectoryState::kValid || done.is_first_start) return {};
 
-  done.repairs = IsRepairBetter(request, validated);
-  if (done.repairs) return RestoreOrRepair(std::move(place), wanted.may_write, observer, done);
+  ASSIGN_OR_RETURN(const auto repair, ChooseRepair(place, validated, store, observer));
+  if (repair) {
+    done.repairs = true;
+    // The restore that was agreed to would lose the same writes, and more.
+    place.change.options.accept_loss = repair->loses_own_writes;
+    if (repair->lacks_saved_writes) found.reason += "; the repair loses " + repair->loss;
+    return RestoreOrRepair(std::move(place), wanted.may_write, observer, done);
+  }
   if (found.backup.revision == 0) {
     found.restore = true;
-    return Fail(ErrorKind::kDataDamaged, "initialize-restore", DescribeFailedValidation(found),
-                "no backup was found: specify one with --from, or run plan to see what can be "
-                "recovered without a backup");
+    return Fail(
+        ErrorKind::kDataDamaged, "initialize-restore", DescribeFailedValidation(found),
+        store.listing.obstacle
+            ? store.listing.obstacle->message
+            : "no backup was found: specify one with --from, or run plan to see what can be "
+              "recovered without a backup");
   }
   RETURN_IF_ERROR(RefuseOtherVoters(request, wanted, validated));
   found.restore = true;

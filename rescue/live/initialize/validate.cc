@@ -107,8 +107,7 @@ Validated FromObserved(const observe::Observed& observed) {
     const bool is_member = other.member.id != 0 || !seen.data.has_current_members;
     if (is_member && !other.member.is_learner) validated.other_voters.push_back(other.member);
   }
-  validated.has_wal_repair =
-      validated.verdict.cause == "wal-corrupt" && seen.data.repair.is_possible.is_yes();
+
   return validated;
 }
 
@@ -140,10 +139,7 @@ Validated ValidateTarget(const datadir::Target& target, const Request& request,
                          Validation validation) {
   Validated validated =
       FromObserved(live::Observe(target, OptionsForValidation(request, validation)));
-  // The repair keeps the database, so that has to be proven intact.
-  if (validated.has_wal_repair && validation != Validation::kFull) {
-    return ValidateTarget(target, request, Validation::kFull);
-  }
+
   validated.clues = session::GatherClues(target, request.change.options);
   return validated;
 }

@@ -14,7 +14,6 @@ struct Validated {
   bool may_be_new = false;
   bool knows_members = false;  // the data has the current member list
   std::vector<raftlog::Member> other_voters;
-  bool has_wal_repair = false;  // only the WAL is corrupt, and apply can repair that
   session::MemberClues clues;
 };
 

@@ -69,7 +69,7 @@ void AddLossLines(const Loss& loss, bool lists_keys, std::vector<AnswerLine>& li
                    AnswerLine::Weight::kBad});
   for (const std::string& key : shows_keys ? keys : std::vector<std::string>())
     lines.push_back({"", key, true});
-  if (!loss.follows_restore()) lines.push_back({"choice", DescribeOtherChoice(loss)});
+  lines.push_back({"choice", DescribeOtherChoice(loss)});
 }
 
 // Returns an empty string if the old data has nothing that the cluster lacks.

@@ -44,19 +44,21 @@ std::uint64_t Loss::unproven() const {
   return keys().unproven + (LosesKeys(*this) ? 0 : keys().changed.count);
 }
 
-bool Loss::follows_restore() const { return etcd::DoesRestoreStand(parting.Reversed()); }
+bool Loss::follows_restore() const {
+  return parting.second.may_be_restore && !parting.first.may_be_restore && !parting.first.serves;
+}
 
 bool Loss::is_preferred() const {
-  if (parting.second.is_restore) return !follows_restore();
+  if (follows_restore()) return false;
   // A request that is only in the WAL may have failed, so its count alone proves nothing.
-  const bool has_own_writes =
-      parting.first.writes.at_least > 0 || LosesKeys(*this) || parting.second.total_writes == 0;
-  const bool is_readable_restore = parting.first.is_restore && parting.first.keys;
-  return (has_own_writes || is_readable_restore) && etcd::IsFirstPreferred(parting);
+  const bool has_own_writes = (parting.first.writes.at_least > 0 && parting.first.matters()) ||
+                              LosesKeys(*this) || parting.second.total_writes == 0;
+  const bool is_readable_restore = parting.first.may_be_restore && parting.first.keys;
+  return (has_own_writes || is_readable_restore) && etcd::HasObjectsToLose(parting).is_yes();
 }
 
 bool Loss::needs_consent() const {
-  return LosesKeys(*this) || gap_may_hide_loss || parting.first.is_restore || is_preferred();
+  return LosesKeys(*this) || gap_may_hide_loss || parting.first.may_be_restore || is_preferred();
 }
 
 bool Loss::is_proven_none() const {
@@ -79,7 +81,8 @@ Loss WeighLoss(const etcd::Copy& member, const etcd::Copy& cluster, bool has_sam
 }
 
 bool ExceedsConsent(const Loss& found, const Loss& stated, bool accepts_further_writes) {
-  if (found.is_preferred() && !stated.is_preferred()) return true;
+  const bool is_new = found.is_preferred() && !stated.is_preferred();
+  if (is_new && (!accepts_further_writes || !found.parting.second.matters())) return true;
   if (!found.needs_consent() || accepts_further_writes) return false;
   if (found.gap_may_hide_loss && !stated.gap_may_hide_loss) return true;
   return HasFurtherKeys(found, stated) || found.keys().newest > stated.keys().newest;
@@ -91,9 +94,9 @@ std::string DescribeLoss(const Loss& loss) {
   }
   const etcd::OwnPart& member = loss.parting.first;
   std::string text = etcd::DescribeLoss(member, "the cluster");
-  if (!member.is_restore) return text;
-  return fmt::format("the restore of this member{}{}", member.matters() ? ", and " + text : "",
-                     etcd::DescribeDeleted(member, "the cluster"));
+  if (!member.may_be_restore) return text;
+  return fmt::format("{} restore of this member{}", member.is_restore ? "the" : "what may be a",
+                     member.matters() || member.loses_deleted() ? ", and " + text : "");
 }
 
 std::string DescribeOtherChoice(const Loss& loss) {
@@ -107,7 +110,8 @@ Error RefuseLoss(const Loss& loss, Steps to_keep) {
               "kept, and `etcd-rescue deleted --from` can fetch keys from it");
   if (loss.follows_restore()) {
     error.hint =
-        "the cluster was restored from a backup. To complete the restore, run this command "
+        "the cluster seems to have been restored from a backup. To complete the restore, run this "
+        "command "
         "in a terminal without --yes, or add --accept-loss (the old data is kept)";
   }
   if (!loss.is_better_copy()) return error;

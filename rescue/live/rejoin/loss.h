@@ -20,7 +20,7 @@ struct Loss {
   // Keys that are corrupt here, or that the cluster has probably deleted or replaced.
   std::uint64_t unproven() const;
 
-  // The cluster was restored on purpose, and this member has the data from before.
+  // The cluster has traces of a restore, and this member has not gone on without it.
   bool follows_restore() const;
   bool is_preferred() const;
   bool is_better_copy() const { return is_preferred() && !is_beyond_repair; }
@@ -33,7 +33,7 @@ struct Loss {
 Loss WeighLoss(const etcd::Copy& member, const etcd::Copy& cluster, bool has_same_ids);
 
 // Returns whether a consent to `stated` does not cover `found`. With `accepts_further_writes`, only
-// a member that has become the better copy needs a new consent.
+// a member that now has objects, while the cluster has none of its own, needs a new consent.
 bool ExceedsConsent(const Loss& found, const Loss& stated, bool accepts_further_writes);
 
 // What follows "loses" if the cluster is kept, and if this member is.

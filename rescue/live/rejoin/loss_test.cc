@@ -33,7 +33,7 @@ TEST_CASE("TheLossNamesTheKeysOfBothSides") {
   const Loss behind = LossAt(3, 30);
   CHECK(DescribeLoss(behind) == "3 keys under own");
   CHECK(DescribeOtherChoice(behind) == "keeping this member loses 30 keys under other");
-  CHECK(RefuseLoss(behind, {{.action = Action::kDiagnose}}).steps.empty());
+  CHECK(RefuseLoss(behind, {{.action = Action::kDiagnose}}).steps.size() == 1);
   CHECK(RefuseLoss(LossAt(30, 3), {{.action = Action::kDiagnose}}).steps.at(0).action ==
         Action::kDiagnose);
   CHECK(LossOf(CommonPast().Delete("old0").Put("new"), CommonPast()).lost_keys() ==
@@ -87,7 +87,8 @@ TEST_CASE("WhatCannotBeReadIsNeverProven") {
 
 TEST_CASE("AnUnreadableRestoreNeedsConsentButDoesNotOutrankTheCluster") {
   Loss loss;
-  loss.parting.first = {.writes = etcd::WriteCount::Unknown(), .is_restore = true};
+  loss.parting.first = {.writes = etcd::WriteCount::Unknown(), .may_be_restore = true};
+  loss.parting.second.writes = {10, 10};
   loss.parting.second.total_writes = 6000;
   CHECK((loss.needs_consent() && !loss.is_preferred()));
   loss.parting.first.keys.emplace();
@@ -106,7 +107,8 @@ TEST_CASE("AConsentCoversOnlyTheStatedLoss") {
   CHECK(ExceedsConsent(LossOf(CommonPast().PutMany("own", 3).Put("own0"), cluster), stated, false));
 
   CHECK(!ExceedsConsent(LossAt(4, 30), stated, true));
-  CHECK(ExceedsConsent(LossAt(31, 30), stated, true));
+  CHECK(!ExceedsConsent(LossAt(31, 30), LossAt(0, 30), true));
+  CHECK(ExceedsConsent(LossAt(3, 0), LossAt(0, 0), true));
 }
 
 }  // namespace

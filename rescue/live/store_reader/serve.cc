@@ -63,6 +63,13 @@ Result<Listing> ListPrefix(Exchange& exchange, Connections& connections) {
     ASSIGN_OR_RETURN(Listing below, exchange.List(connections, prefix.empty() ? "" : prefix + "/"));
     if (!below.objects.empty() || prefix.empty()) return below;
   }
+  // The later snapshots of a store show that restoring this one is a rollback. The credentials may
+  // not allow listing them.
+  if (const std::string directory = prefix.substr(0, prefix.rfind('/') + 1);
+      HasUniqueName(prefix)) {
+    auto beside = exchange.List(connections, directory);
+    if (beside && compat::Contains(beside->objects, prefix, &Object::key)) return beside;
+  }
   ASSIGN_OR_RETURN(Listing same, exchange.List(connections, prefix));
   std::erase_if(same.objects, [&](const Object& object) { return object.key != prefix; });
   return same;
@@ -70,13 +77,14 @@ Result<Listing> ListPrefix(Exchange& exchange, Connections& connections) {
 
 std::string TextOf(const Listing& listing, const std::string& prefix) {
   json document = {{"objects", json::array()}, {"notes", listing.notes}};
+  const bool is_one_object = compat::Contains(listing.objects, prefix, &Object::key);
+  if (is_one_object) document["only"] = LastName(prefix);
+  const std::size_t skipped =
+      is_one_object || prefix.empty() ? prefix.rfind('/') + 1 : prefix.size() + 1;
   for (std::size_t i = 0; i < listing.objects.size(); ++i) {
     const Object& object = listing.objects[i];
-    const bool only = object.key == prefix;
-    const std::string path = object.key.substr(only || prefix.empty() ? 0 : prefix.size() + 1);
-    if (only) document["only"] = LastName(path);
-    if (!IsPart(path))
-      document["objects"].push_back({i, object.size, only ? LastName(path) : path});
+    const std::string path = object.key.substr(skipped);
+    if (!IsPart(path)) document["objects"].push_back({i, object.size, path});
   }
   return document.dump(-1, ' ', /*ensure_ascii=*/true, json::error_handler_t::replace);
 }

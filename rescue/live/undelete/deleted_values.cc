@@ -82,7 +82,7 @@ Result<std::unique_ptr<LostValues>> LostValues::Find(const DataSource& source,
 
 Status LostValues::ReadWal() {
   // What was written until now is in the WAL, or was removed with its oldest segment.
-  ASSIGN_OR_RETURN(bounds_, ReadBoundsBeside(source_.data, etcd::kBackendPath));
+  ASSIGN_OR_RETURN(bounds_, etcd::ReadBoundsBeside(source_.data, etcd::kBackendPath));
   if (!source_.has_wal) return {};
   const std::uint64_t applied = ReadAppliedIndex(source_.data, etcd::kBackendPath);
   const auto backend = ReadBackendBeside(source_.data);

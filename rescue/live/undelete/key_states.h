@@ -2,8 +2,6 @@
 // its WAL. etcd may write to the copy meanwhile.
 #pragma once
 
-#include <unordered_set>
-
 #include "rescue/etcd/compare/key_index_builder.h"
 #include "rescue/etcd/compare/key_match.h"
 
@@ -18,7 +16,7 @@ class KeyStates {
   // For a key that does not exist, `created` is 0, and `modified` is the revision of its deletion
   // unless that has been compacted.
   etcd::KeyVersion Find(std::string_view key) const;
-  bool HasLease(std::string_view key) const { return leased_.contains(etcd::HashOfKey(key)); }
+  bool HasLease(std::string_view key) const { return Find(key).has_lease; }
   // Visits the value of each key that exists and is wanted, possibly more than once.
   Status ForEachValue(const std::function<bool(std::string_view key)>& wants,
                       const std::function<void(std::string_view key, ByteView value)>& visit) const;
@@ -27,26 +25,20 @@ class KeyStates {
   // The newest revision, without the bumps.
   std::uint64_t position() const { return scale_.NumberOf(index_.revision); }
   // Why the states may be incomplete, as a clause such as "its WAL is corrupt"; or an empty string.
-  const std::string& gap() const { return gap_; }
+  const std::string& gap() const { return index_.gap; }
 
  private:
   KeyStates(const FileView& data, std::string_view database) : data_(&data), database_(database) {}
 
-  Status ReadFiles(bool has_wal);
-  Result<raftlog::Log> ReadUnappliedEntries(std::uint64_t applied);
-  // Returns the revision after the last entry.
-  Result<std::uint64_t> Replay(const raftlog::Log& log, etcd::KeySpace space,
-                               etcd::KeyIndexBuilder& builder);
-  void NoteLease(std::string_view key, std::uint64_t lease);
+  // Returns false if etcd has changed the files too much meanwhile.
+  Result<bool> ReadFiles(const FileView& files, bool has_wal);
 
   const FileView* data_;
   std::string database_;
   etcd::KeyIndex index_;
   etcd::RevisionScale scale_;
-  std::unordered_set<std::uint64_t> leased_;  // hashes of keys
   std::map<std::string, Bytes, std::less<>> wal_values_;
   std::uint64_t database_revision_ = 1;
-  std::string gap_;
 };
 
 }  // namespace rescue::undelete

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "rescue/common/base/file.h"
+#include "rescue/etcd/mvcc/online_sweep.h"
 #include "rescue/etcd/mvcc/replay.h"
 
 namespace rescue::undelete {
@@ -33,9 +34,7 @@ Status ForEachCopy(const ReadableFile& database, const WantsKey& wants,
 Result<KeyCopies> ReadCurrentValues(const FileView& data, std::string_view path,
                                     const WantsKey& wants);
 
-// These visit the records of a database in their order, up to the revision `last`.
-Status ForEachState(const FileView& data, std::string_view path, std::uint64_t last,
-                    const std::function<void(const etcd::HeldRecord&)>& visit);
+// Visits the puts of a database in their order, up to the revision `last`.
 Status ForEachPut(const FileView& data, std::string_view path, std::uint64_t last,
                   const std::function<bool(const etcd::KeyRecord&)>& wants,
                   const std::function<void(std::string_view key, ByteView value)>& visit);
@@ -57,8 +56,5 @@ Status FindVanished(const FileView& data, std::string_view path, const ReadableF
 
 // Returns the Raft index of the last entry that was applied to a backend, or 0 if it is unreadable.
 std::uint64_t ReadAppliedIndex(const FileView& data, std::string_view path);
-
-// Which revisions a backend has.
-Result<etcd::RevisionBounds> ReadBoundsBeside(const FileView& data, std::string_view path);
 
 }  // namespace rescue::undelete

@@ -121,7 +121,8 @@ Status OtherSource::CompareDirectory(const std::string& label, const DataSource&
                               findings.log.has_value());
   if (!copy) return Fail(std::move(copy.error().Within("cannot read " + Printable(label, 400))));
   RETURN_IF_ERROR(Compare(label, *std::move(copy), cluster));
-  AddGap(label, DescribeDamage(findings), *diverged_);
+  if (diverged_->copy.gap().empty() || !findings.backend)
+    AddGap(label, DescribeDamage(findings), *diverged_);
   return {};
 }
 

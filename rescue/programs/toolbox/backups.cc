@@ -1,5 +1,7 @@
 #include "rescue/live/local/this_node.h"
 #include "rescue/programs/toolbox/look.h"
+#include "rescue/repair/observe/member_data.h"
+#include "rescue/repair/session/find_ways.h"
 
 namespace rescue::cli {
 namespace {
@@ -12,7 +14,7 @@ struct BackupsCommand {
     command.get_option("--from")->required();
     Group(command, "Backups");
     command.add_flag("--quick", places.request.quick,
-                     "list only names and sizes, without reading the backups");
+                     "list only names and sizes, without verifying the backups");
     places.Declare(command);
   }
   int Run(const Typed&) const {
@@ -28,8 +30,20 @@ struct BackupsCommand {
     ASSIGN_OR_RETURN(auto listing,
                      session::ListBackups(backups, !places.request.quick, looking.Progress()));
     if (!places.directories.empty() || !places.disks.empty()) {
-      ASSIGN_OR_RETURN(const auto findings, looking.InspectQuickly(places));
-      listing.survivor = report::RevisionsOf(findings);
+      const auto compare = [&](const datadir::Target& target) -> Result<std::string> {
+        const bool is_running =
+            target.volume == nullptr &&
+            !datadir::DataLock::Take(target.places, datadir::DataLock::Kind::kObserve);
+        observe::MemberData member = observe::ReadMemberData(
+            target, is_running, /*check_database=*/!places.request.quick && !is_running);
+        if (!member.findings && member.findings.error().code != "no-data-directory")
+          return Fail(member.findings.error());
+        const etcd::Findings* const old = member.findings ? &*member.findings : nullptr;
+        listing.survivor = old != nullptr ? report::RevisionsOf(*old) : report::SurvivorRevisions();
+        ASSIGN_OR_RETURN(listing.ways_out, session::FindWaysOut(target, old, backups, listing));
+        return std::string("the member was compared with the backup");
+      };
+      RETURN_IF_ERROR(looking.Beside(places, compare));
     }
     found.TakeAll(listing);
     RETURN_IF_ERROR(backups.Close());
@@ -48,7 +62,7 @@ const Command kBackupsCommand = {.name = "backups",
   etcd-rescue backups --from s3://backups/etcd-main --store-secret /etc/etcd-backup
   etcd-rescue backups --from snapshot.db --json
 Reads and verifies every backup. The exit code is 6 if the latest backup cannot be fully restored.
-With --data-dir or --disk, it also shows whether the backup or the survivor has the newer data.)",
+With --data-dir or --disk, it also shows what a repair and a restore would lose, best first.)",
                                  .declare = Own<BackupsCommand>};
 
 }  // namespace rescue::cli

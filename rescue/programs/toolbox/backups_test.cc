@@ -87,25 +87,23 @@ TEST_CASE("AHoleAndADamagedDeltaEndWithTheirNames") {
 }
 
 TEST_CASE("WhoHasMoreIsSaid") {
-  const Unpacked survivor;
+  const Unpacked survivor("3516-leader");
   StoreFolder folder;
   Fill(folder);
   const auto answer =
       Ask({"backups", "--from", folder.path().string(), "--data-dir", survivor.data()});
   CHECK(answer.status == 0);
   CHECK(answer.document["backups"]["survivor"]["backend_revision"].get<int>() > 61);
-  CHECK(answer.document["backups"]["more_has"] == "survivor");
-
-  using report::Compare;
-  using report::WhoHasMore;
-  const report::SurvivorRevisions found{true, 100, 5, true};
-  CHECK(Compare(106, found) == WhoHasMore::kBackup);
-  CHECK(Compare(105, found) == WhoHasMore::kUnclear);
-  CHECK(Compare(100, found) == WhoHasMore::kUnclear);
-  CHECK(Compare(99, found) == WhoHasMore::kSurvivor);
-  CHECK(Compare(100, {true, 100, 0, true}) == WhoHasMore::kSame);
-  CHECK(Compare(106, {true, 100, 0, false}) == WhoHasMore::kUnclear);
-  CHECK(Compare(5, {false, 0, 0, false}) == WhoHasMore::kBackup);
+  // The store is another cluster's, so the higher revision says nothing.
+  CHECK(answer.document["backups"]["more_has"] == "unclear");
+  const auto more_has = [&](const std::string& from) {
+    return Ask({"backups", survivor.data(), "--from", from}).document["backups"]["more_has"];
+  };
+  const std::string copy = (folder.path() / "copy.db").string();
+  fs::rename(survivor.data() + "/member/snap/db", copy);
+  CHECK(more_has(copy) == "survivor");
+  fs::remove_all(survivor.data() + "/member");
+  CHECK(more_has(copy) == "backup");
 }
 
 TEST_CASE("ADiskIsNamedBeforeThePathOnIt") {

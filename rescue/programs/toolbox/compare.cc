@@ -131,10 +131,12 @@ Steps OtherChoices(const causes::ClusterPlan& plan, const std::vector<std::strin
 
 void ShowPlan(causes::ClusterPlan plan, const etcd::Comparison& comparison, const PlaceWords& words,
               Found& found) {
-  Steps others = OtherChoices(plan, words.directories);
+  // A choice is offered together with its loss, or not at all.
+  const bool shows_choices = plan.needs_choice || !plan.comparison.needs_choice;
+  const Steps others = shows_choices ? OtherChoices(plan, words.directories) : Steps();
   if (plan.needs_choice) {
     plan.steps = {{Heading("choose one of these, which prints its plan and changes nothing")}};
-    Append(plan.steps.front(), std::exchange(others, {}));
+    Append(plan.steps.front(), others);
   }
   found.document["plan"] = causes::ToJson(plan);
   if (!words.verbose) {
@@ -143,15 +145,17 @@ void ShowPlan(causes::ClusterPlan plan, const etcd::Comparison& comparison, cons
   }
   std::vector<report::AnswerLine> answer = report::Answer(plan, comparison);
   std::string label = "otherwise";
-  for (const Step& step : others)
-    answer.push_back({std::exchange(label, ""), step.command.text(), true});
+  for (std::size_t i = 0; i < others.size(); ++i) {
+    if (plan.needs_choice) report::SayChoice(plan.comparison, plan.choices[i], answer);
+    answer.push_back(
+        {plan.needs_choice ? "next" : std::exchange(label, ""), others[i].command.text(), true});
+  }
+  found.explains_failure = true;
   std::ranges::move(report::ToText(answer), std::back_inserter(found.lines));
 }
 
-std::string PlanCommandFor(const etcd::Comparison& comparison, std::size_t directories,
-                           std::size_t local) {
-  if (!comparison.recommended) return {};
-  const std::size_t best = *comparison.recommended;
+std::string PlanCommandFor(const etcd::Comparison& comparison, std::size_t best,
+                           std::size_t directories, std::size_t local) {
   const etcd::Copy& survivor = comparison.survivors[best];
   if (best >= local) return fmt::format("on {}: etcd-rescue plan", NodeOf(survivor));
   std::string command = fmt::format("etcd-rescue plan {}{}", best >= directories ? "--disk " : "",
@@ -161,6 +165,20 @@ std::string PlanCommandFor(const etcd::Comparison& comparison, std::size_t direc
         " --from " + ShellWord(JoinPath(comparison.survivors[*base].label, etcd::kBackendPath));
   }
   return command;
+}
+
+// For copies that are not the reports of one cluster's nodes. `commands` has one for each copy.
+void ShowChoices(const etcd::Comparison& comparison, std::vector<etcd::Choice> choices,
+                 const std::vector<std::string>& commands, Found& found) {
+  report::OfferListsOfKeys(comparison, choices);
+  std::vector<report::AnswerLine> answer = {{"", etcd::kChooseHistory}};
+  for (const std::string& warning : comparison.warnings) answer.push_back({"warning", warning});
+  for (const etcd::Choice& choice : choices) {
+    report::SayChoice(comparison, choice, answer);
+    answer.push_back({"", commands[choice.kept], true});
+  }
+  found.lines = report::ToText(answer);
+  found.explains_failure = true;
 }
 
 // The exit code stays that of the comparison, but its message must not contradict the plan.
@@ -232,7 +250,10 @@ Status CompareAll(const PlaceWords& words, std::uint64_t revision, const std::st
     std::ranges::move(inspected, std::back_inserter(comparison.survivors));
     comparison = etcd::Compare(std::move(comparison.survivors));
   }
-  const std::string next = PlanCommandFor(comparison, here.directories.size(), requests.size());
+  std::vector<std::string> commands(comparison.survivors.size());
+  for (std::size_t i = 0; i < commands.size(); ++i) {
+    commands[i] = PlanCommandFor(comparison, i, here.directories.size(), requests.size());
+  }
   if (!words.json && !words.verbose) {
     NameByNode(comparison.survivors);
     comparison = etcd::Compare(std::move(comparison.survivors));
@@ -248,12 +269,16 @@ Status CompareAll(const PlaceWords& words, std::uint64_t revision, const std::st
     return JudgeBesidePlan(comparison);
   }
   if (!words.verbose) found.lines = report::Brief(comparison);
+  if (auto choices = etcd::ListChoices(comparison);
+      !words.verbose && comparison.needs_choice && !choices.empty()) {
+    ShowChoices(comparison, std::move(choices), commands, found);
+  }
   if (!inspected.empty()) AskForHashes(revision, comparison, found);
-  if (next.empty()) return etcd::Judge(comparison);
+  if (!comparison.recommended) return etcd::Judge(comparison);
   for (const std::string& stop : to_stop) {
     found.lines.push_back(fmt::format("{:<12} {}", &stop == to_stop.data() ? "first" : "", stop));
   }
-  found.lines.push_back(fmt::format("{:<12} {}", "next", next));
+  found.lines.push_back(fmt::format("{:<12} {}", "next", commands[*comparison.recommended]));
   return etcd::Judge(comparison);
 }
 

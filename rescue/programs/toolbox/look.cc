@@ -80,7 +80,8 @@ int ShowFound(const PlaceWords& words, const char* name, bool has_written,
   const Status status = look(looking, found);
   // What was found may only follow from what could not be read.
   if (!status && IsReadError(status.error()) && !found.says_what_failed) found = {};
-  return Finish(status, has_written, [&](Console& out) {
+  const bool is_silent = !status && found.explains_failure && !words.json;
+  const int code = Finish(is_silent ? Status() : status, has_written, [&](Console& out) {
     if (!words.json && found.keys) PrintKeys(*found.keys, out);
     if (!words.json) return out.Lines(found.lines);
     // The frame is that of every other command (report/report.h).
@@ -92,6 +93,7 @@ int ShowFound(const PlaceWords& words, const char* name, bool has_written,
     if (found.keys) return PrintKeysInDocument(*found.keys, document, out);
     out.Document(JsonText(document));
   });
+  return is_silent ? static_cast<int>(status.error().kind) : code;
 }
 
 int LookAtBackend(const PlaceWords& words, const char* name,

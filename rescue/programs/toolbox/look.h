@@ -22,6 +22,9 @@ struct Found {
   std::optional<etcd::KeyListing> keys;
   bool says_what_failed = false;  // so it stands also when something could not be read
 
+  bool explains_failure =
+      false;  // The lines say it all, so only the exit code is left of an error.
+
   void Take(const auto& value) {
     document = etcd::ToJson(value);
     lines = report::ToText(value);

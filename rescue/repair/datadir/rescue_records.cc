@@ -48,6 +48,10 @@ RescueRecords ReadRescueRecords(const Target& target) {
       const bool goes_back =
           report->contains("restored") && PlanField(*report, "carried_entries") == 0;
       records.origins[*id] = goes_back ? etcd::LogOrigin::kRestore : etcd::LogOrigin::kRepair;
+      if (goes_back) {
+        records.replaced_clusters[*id] =
+            ParseHex16(TextAt(*report, "/plan/former_cluster_id")).value_or(0);
+      }
     }
     const nlohmann::json from = PlanField(*report, "revision_before");
     const nlohmann::json to = PlanField(*report, "revision_after");

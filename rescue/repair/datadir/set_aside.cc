@@ -54,6 +54,7 @@ class MemberView final : public FileView {
 Origin OriginOf(std::string_view name) {
   if (name.starts_with(kBeforeRejoin)) return Origin::kRejoin;
   if (name.starts_with("member.before-restore")) return Origin::kRestore;
+  if (name.starts_with("member.replaced")) return Origin::kPutBack;
   return name.ends_with(".part") ? Origin::kPartialRestore : Origin::kByHand;
 }
 

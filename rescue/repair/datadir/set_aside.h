@@ -12,6 +12,7 @@ struct SetAside {
     kByHand,          // member.bak, or DATA.old/member
     kRejoin,          // before-rejoin-N
     kRestore,         // member.before-restore
+    kPutBack,         // member.replaced, which gave way to a copy that was put back
     kPartialRestore,  // DATA.part, which etcd-backup-restore had not finished
   };
   Origin origin = Origin::kByHand;

@@ -137,7 +137,7 @@ class CopyReader {
 
   void AddSetAside(const datadir::SetAside& aside) {
     causes::OtherCopy copy{.path = aside.path, .is_from_rejoin = aside.origin == Origin::kRejoin};
-    // rejoin and apply --from have compared the data before they replaced it.
+    // rejoin, apply --from and the steps that put a copy back have stated this loss already.
     copy.is_given_up = aside.origin != Origin::kByHand;
     if (copy.is_given_up && serves_) return;
     const std::string label = aside.path;

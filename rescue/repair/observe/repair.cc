@@ -6,6 +6,16 @@
 namespace rescue::observe {
 namespace {
 
+// A lost end of the WAL is not counted, because it already shortens the member's position.
+std::uint64_t CountGaps(const etcd::Findings& findings, const etcd::Loss& loss) {
+  if (etcd::LogIsForeign(findings)) {
+    return findings.LastIndex() - std::min(findings.LastIndex(), findings.ConsistentIndex());
+  }
+  return loss.has_gaps() ? std::max<std::uint64_t>({loss.writes, loss.keys, 1}) : 0;
+}
+
+}  // namespace
+
 Result<etcd::Advice> PlanEveryStrategy(const datadir::Target& target, const FileView& data,
                                        const etcd::Findings& findings) {
   etcd::PlanOptions base;
@@ -17,18 +27,6 @@ Result<etcd::Advice> PlanEveryStrategy(const datadir::Target& target, const File
   }
   return etcd::Advise(data, findings, base);
 }
-
-// A lost end of the WAL is not counted, because it already shortens the member's position.
-std::uint64_t CountGaps(const etcd::Findings& findings, const etcd::Loss& loss) {
-  if (etcd::LogIsForeign(findings)) {
-    return findings.LastIndex() - std::min(findings.LastIndex(), findings.ConsistentIndex());
-  }
-  const bool has_gaps =
-      loss.pages > 0 || loss.records > 0 || loss.diverged || loss.skipped || loss.unproven;
-  return has_gaps ? std::max<std::uint64_t>({loss.writes, loss.keys, 1}) : 0;
-}
-
-}  // namespace
 
 etcd::Copy SummarizeData(const datadir::Target& target, const etcd::Findings& findings) {
   etcd::Copy summary =

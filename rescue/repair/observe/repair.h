@@ -6,6 +6,9 @@
 
 namespace rescue::observe {
 
+Result<etcd::Advice> PlanEveryStrategy(const datadir::Target& target, const FileView& data,
+                                       const etcd::Findings& findings);
+
 // Returns the data's position and history, for `compare`. Copy::repair_loss stays unset.
 etcd::Copy SummarizeData(const datadir::Target& target, const etcd::Findings& findings);
 

@@ -71,11 +71,6 @@ void SayRefusal(const Outcome& outcome, Lines& lines) {
                       : "the database is full: etcd will refuse writes until space is freed"});
 }
 
-void SayBackup(const Outcome& outcome, Lines& lines) {
-  if (!outcome.backup) return;
-  lines.push_back({"from", backup::Describe(*outcome.backup, std::time(nullptr))});
-}
-
 // Whoever sets things right on this kind of node would undo the rescue.
 void SayWhoUndoesIt(const Outcome& outcome, Lines& lines) {
   node::Node host = outcome.host;
@@ -202,6 +197,7 @@ void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& nex
                                    plan.compaction ? "compacted and run" : "recovered",
                                    plan.loss.none() ? "" : ", but some data is lost")});
   std::vector<Prose> warnings = plan.warnings;
+  for (const std::string& line : plan.left_behind) std::erase(warnings, line);
   // The question covers members that were asked and did not respond.
   const causes::ApplyPermit& members = outcome.members;
   const bool is_urgent = members.is_member_running || !members.were_all_asked;
@@ -211,7 +207,6 @@ void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& nex
   SayCause(outcome, lines);
   SayRefusal(outcome, lines);
   SaySteps("WARNING", outcome.full_disk, lines);
-  SayBackup(outcome, lines);
   std::ranges::move(PlanSummary(outcome), std::back_inserter(lines));
   SayPreparation(outcome, lines);
   List(lines, "warning", warnings);
@@ -254,7 +249,7 @@ void AnswerApply(const Outcome& outcome, const NextCommands& next, Lines& lines)
   lines.push_back({"checked", fmt::format("the changes were written and verified{}",
                                           outcome.leads == true ? "; etcd is running again" : "")});
   SayRefusal(outcome, lines);
-  SayBackup(outcome, lines);
+  std::ranges::move(PromiseLines(outcome), std::back_inserter(lines));
   SayPreparation(outcome, lines);
   // Before the steps: without the old keys an API server would start, and read no Secret.
   if (outcome.built) List(lines, "warning", outcome.built->notes);
@@ -362,6 +357,10 @@ std::vector<std::string> ToText(const std::vector<AnswerLine>& answer, Emphasis 
   std::vector<std::string> lines;
   std::size_t column = 0;
   for (const AnswerLine& part : answer) {
+    if (part.label.empty() && part.text.empty()) {
+      lines.emplace_back();
+      continue;
+    }
     if (!part.label.empty()) column = kColumn;
     std::string label = part.label;
     const bool strong = emphasis != Emphasis::kNone && part.weight != AnswerLine::Weight::kUsual;

@@ -68,35 +68,39 @@ void SnapshotLines(const BackupListing& listing, TextLines& lines) {
 void SurvivorLines(const BackupListing& listing, TextLines& lines) {
   const auto& survivor = *listing.survivor;
   if (!survivor.has_backend) {
-    Row(lines, "survivor", "its database cannot be read");
+    Row(lines, "survivor", "it has no readable database");
   } else if (!survivor.log_known) {
     Row(lines, "survivor", "revision {} in its database; its WAL cannot be read", survivor.backend);
   } else {
     Row(lines, "survivor", "revision {} in its database, and up to {} more in its WAL",
         survivor.backend, survivor.log_only);
   }
-  const std::uint64_t most = survivor.backend + survivor.log_only;
-  switch (Compare(listing.newest.revision, survivor)) {
-    case WhoHasMore::kBackup:
-      Row(lines, "newer data", "the backup is ahead by at least {}",
-          Plural(listing.newest.revision - most, "# revision", "# revisions"));
-      break;
-    case WhoHasMore::kSurvivor:
-      Row(lines, "newer data", "the survivor is ahead by {} to {}, which a restore would lose",
-          survivor.backend - listing.newest.revision,
-          Plural(most - listing.newest.revision, "# revision", "# revisions"));
-      break;
-    case WhoHasMore::kSame:
-      Row(lines, "newer data", "neither: both end at revision {}", listing.newest.revision);
-      break;
-    case WhoHasMore::kUnclear:
-      Row(lines, "newer data",
-          "cannot be determined, because the survivor's WAL entries may not all create revisions");
-      break;
+  for (const etcd::WayOut& way : listing.ways_out) {
+    const char* const restore = way.is_member_ahead.is_yes() && !way.loses_own_writes
+                                    ? "the backup together with this member's WAL"
+                                    : "restoring the backup";
+    Row(lines, &way == listing.ways_out.data() ? "best way" : "otherwise", "{} loses {}",
+        way.kind == etcd::WayOut::Kind::kRepair ? "recovering this member" : restore, way.loss);
   }
-  Row(lines, "",
-      "(this comparison is valid only if the backup and the survivor have the same cluster "
-      "history)");
+}
+
+// The value of `more_has`.
+std::string_view NameNewerSide(const BackupListing& listing) {
+  Fact is_survivor_ahead = Fact::Yes();
+  bool is_backup_ahead = listing.newest.revision > 0;
+  bool has_repair = false;
+  for (const etcd::WayOut& way : listing.ways_out) {
+    if (way.kind == etcd::WayOut::Kind::kRepair) {
+      has_repair = true;
+      is_backup_ahead = way.lacks_saved_writes;
+    } else {
+      is_survivor_ahead = way.is_member_ahead;
+    }
+  }
+  if (!listing.survivor->has_backend && !listing.survivor->log_known)
+    return is_backup_ahead ? "backup" : "unclear";
+  if (is_survivor_ahead.is_no()) return is_backup_ahead ? "backup" : "same";
+  return is_survivor_ahead.is_yes() && !(has_repair && is_backup_ahead) ? "survivor" : "unclear";
 }
 
 }  // namespace
@@ -104,26 +108,21 @@ void SurvivorLines(const BackupListing& listing, TextLines& lines) {
 SurvivorRevisions RevisionsOf(const etcd::Findings& findings) {
   SurvivorRevisions revisions;
   revisions.has_backend = findings.backend.has_value();
-  if (findings.backend) {
-    // An empty key space is at revision 1; the newest write may have been compacted away.
-    revisions.backend =
-        std::max({std::uint64_t{1}, findings.backend->latest.main, findings.backend->compacted});
-  }
+  if (findings.backend) revisions.backend = findings.backend->revision();
   revisions.log_known = findings.log.has_value();
   if (revisions.log_known) revisions.log_only = findings.tail.may_write;
   return revisions;
 }
 
-std::string_view Name(WhoHasMore who) {
-  return WordFor(who, {"backup", "survivor", "same", "unclear"});
-}
-
-WhoHasMore Compare(std::uint64_t reachable, const SurvivorRevisions& survivor) {
-  const std::uint64_t most = survivor.backend + survivor.log_only;
-  if (reachable > most)
-    return survivor.log_known || !survivor.has_backend ? WhoHasMore::kBackup : WhoHasMore::kUnclear;
-  if (reachable < survivor.backend) return WhoHasMore::kSurvivor;
-  return survivor.log_only == 0 && survivor.log_known ? WhoHasMore::kSame : WhoHasMore::kUnclear;
+json ToJson(const std::vector<etcd::WayOut>& ways) {
+  json list = json::array();
+  for (const etcd::WayOut& way : ways) {
+    list.push_back({{"kind", etcd::Name(way.kind)},
+                    {"from", way.source},
+                    {"loses", way.loss},
+                    {"lossless", !way.loses_own_writes && !way.lacks_saved_writes}});
+  }
+  return list;
 }
 
 json ToJson(const BackupListing& listing) {
@@ -149,7 +148,8 @@ json ToJson(const BackupListing& listing) {
                             {"backend_revision", survivor.backend},
                             {"log_known", survivor.log_known},
                             {"log_only_writes", survivor.log_only}};
-    document["more_has"] = Name(Compare(listing.newest.revision, survivor));
+    document["more_has"] = NameNewerSide(listing);
+    document["ways_out"] = ToJson(listing.ways_out);
   }
   return document;
 }

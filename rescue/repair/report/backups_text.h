@@ -6,6 +6,7 @@
 #include "rescue/common/base/base.h"
 #include "rescue/etcd/backup/save.h"
 #include "rescue/etcd/backup/survey.h"
+#include "rescue/etcd/compare/ways_out.h"
 #include "rescue/etcd/inspect/findings.h"
 
 namespace rescue::report {
@@ -20,10 +21,6 @@ struct SurvivorRevisions {
   bool log_known = false;
 };
 SurvivorRevisions RevisionsOf(const etcd::Findings& findings);
-
-enum class WhoHasMore { kBackup, kSurvivor, kSame, kUnclear };
-std::string_view Name(WhoHasMore who);  // "backup", "survivor", "same", "unclear"
-WhoHasMore Compare(std::uint64_t reachable, const SurvivorRevisions& survivor);
 
 struct BackupListing {
   std::string from;
@@ -40,8 +37,10 @@ struct BackupListing {
   backup::Moment newest;          // that can be restored; revision 0: nothing
   std::optional<Error> obstacle;  // why not, or why not more
   std::optional<SurvivorRevisions> survivor;
+  std::vector<etcd::WayOut> ways_out;  // for that survivor, best first
 };
 
+nlohmann::json ToJson(const std::vector<etcd::WayOut>& ways);
 nlohmann::json ToJson(const BackupListing& listing);
 std::vector<std::string> ToText(const BackupListing& listing);
 

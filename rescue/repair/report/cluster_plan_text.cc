@@ -4,6 +4,23 @@
 
 namespace rescue::report {
 
+void SayChoice(const etcd::Comparison& comparison, const etcd::Choice& choice,
+               std::vector<AnswerLine>& lines) {
+  std::vector<std::string> members;
+  bool serves = false;
+  for (const std::size_t copy : comparison.History(comparison.standings[choice.kept].history)) {
+    members.push_back(comparison.survivors[copy].label);
+    serves = serves || comparison.survivors[copy].serves;
+  }
+  std::ranges::sort(members);
+  const std::string& last_change = comparison.survivors[choice.kept].last_change;
+  lines.push_back({"", ""});
+  lines.push_back({"choice", JoinWithAnd(members) + (serves ? " (serving now)" : ""), false,
+                   AnswerLine::Weight::kStrong});
+  lines.push_back({"", last_change.empty() ? "last change unknown" : last_change});
+  lines.push_back({"", choice.text});
+}
+
 std::vector<AnswerLine> Answer(const causes::ClusterPlan& plan, const etcd::Comparison& all) {
   std::vector<AnswerLine> lines = {{"", plan.summary}};
   const auto say = [&](std::string label, const std::vector<std::string>& texts,
@@ -12,12 +29,18 @@ std::vector<AnswerLine> Answer(const causes::ClusterPlan& plan, const etcd::Comp
       lines.push_back({std::exchange(label, ""), text, false, weight});
     }
   };
-  say("because", plan.comparison.reasons);
-  say("diverged", all.divergence);
+  // The order of the histories is no reason for a choice.
+  const bool is_ranked = !plan.comparison.needs_choice;
+  if (is_ranked) {
+    say("because", plan.comparison.reasons);
+    say("diverged", all.divergence);
+  }
   say("warning", plan.comparison.warnings);
+  if (plan.needs_choice) return lines;
   std::vector<std::string> choices;
-  choices.reserve(plan.choices.size());
-  for (const etcd::Choice& choice : plan.choices) choices.push_back(choice.text);
+  for (const etcd::Choice& choice : plan.choices) {
+    if (is_ranked) choices.push_back(choice.text);
+  }
   say("choice", choices);
   say("lost", plan.lost, AnswerLine::Weight::kBad);
   if (!plan.question.empty()) {

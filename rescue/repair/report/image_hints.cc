@@ -61,7 +61,7 @@ constexpr ImageHint kImageHints[] = {
      "etcd-rescue package there"},
     {"not-sealed", kReplace,
      "power this VM off before you detach the disk, which closes the disk and erases its key"},
-    {"flush-failed apply-rolled-back", kReplace,
+    {"flush-failed apply-rolled-back promise-broken", kReplace,
      "try again. If the error persists, attach a new disk that is made from a snapshot of this "
      "one, and rescue that"},
     {"io free-pages-unreadable permission", kReplace,

@@ -4,6 +4,7 @@
 
 #include "rescue/repair/report/answer.h"
 #include "rescue/repair/report/lines.h"
+#include "rescue/repair/report/next_steps.h"
 #include "rescue/repair/report/report.h"
 
 namespace rescue::report {
@@ -12,7 +13,7 @@ namespace {
 std::string_view DescribeInitialization(const Initialized& done) {
   if (done.found.state == DirectoryState::kValid) return "nothing";
   if (done.is_first_start) return "nothing: etcd starts without data, as in a new installation";
-  if (done.repairs) return done.is_applied ? "repaired the WAL" : "repair the WAL";
+  if (done.repairs) return done.is_applied ? "repaired the data" : "repair the data";
   if (done.is_applied) return "restored from the backup";
   return done.found.restore ? "restore from the backup" : "nothing was done: see the error message";
 }
@@ -74,10 +75,9 @@ std::vector<std::string> ToText(const Initialized& done) {
   }
   Row(lines, done.is_applied ? "done" : "to do", "{}", DescribeInitialization(done));
   if (!done.change || !done.change->plan) return lines;
-  // The answer of apply leaves the loss to the plan, which nobody has seen here.
-  if (const etcd::Plan& plan = *done.change->plan; done.is_applied && !plan.loss.none()) {
-    for (const Prose& lost : plan.lost) Row(lines, "lost", "{}", lost.WithoutOptions());
-  }
+  // The store was not verified, and may be as damaged as the member was.
+  if (done.repairs && done.is_applied)
+    Row(lines, "afterwards", "{}", SnapshotAdvice(done.change->host));
   lines.emplace_back();
   const Command command = done.is_applied ? Command::kApply : Command::kPlan;
   for (auto& line : ToText(Answer(command, *done.change))) lines.push_back(std::move(line));

@@ -38,7 +38,7 @@ struct Initialized {
   DirectoryVerdict found;       // before anything was done
   Outcome validation;           // of the run that only looked
   bool is_first_start = false;  // there is neither data nor a backup
-  bool repairs = false;         // the WAL, because the database has more than the backup
+  bool repairs = false;         // from the member's own files, which loses no more than a restore
   // Of the restore or the repair, or of the plan for it when it was not agreed to.
   std::optional<Outcome> change;
   bool is_applied = false;

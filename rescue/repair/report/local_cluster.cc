@@ -94,11 +94,16 @@ std::vector<causes::Cause> FindFurtherCauses(const MemberOutcomes& members,
 
 void SayOtherChoice(const causes::ClusterPlan& plan, bool has_default,
                     std::vector<AnswerLine>& lines) {
-  lines.push_back(
-      {has_default ? "otherwise" : "either",
-       fmt::format("to keep the data of {}{}:", plan.kept, has_default ? " instead" : "")});
-  for (const std::string& loss : plan.lost) {
-    lines.push_back({"", "lost: " + loss, false, AnswerLine::Weight::kBad});
+  const auto choice = std::ranges::find(plan.choices, plan.kept, [&](const etcd::Choice& it) {
+    return plan.comparison.survivors[it.kept].label;
+  });
+  if (!has_default && choice != plan.choices.end()) {
+    SayChoice(plan.comparison, *choice, lines);
+  } else {
+    lines.push_back({"otherwise", fmt::format("to keep the data of {} instead:", plan.kept)});
+    for (const std::string& loss : plan.lost) {
+      lines.push_back({"", "lost: " + loss, false, AnswerLine::Weight::kBad});
+    }
   }
   const std::size_t first_step = lines.size();
   SayNumberedSteps(plan.steps, lines);
@@ -200,6 +205,7 @@ std::vector<AnswerLine> Answer(const MemberOutcomes& members, const LocalPlan& l
   std::vector<AnswerLine> plan = Answer(local.plan, local.plan.comparison);
   plan.front().label = "plan";
   std::ranges::move(plan, std::back_inserter(lines));
+  if (local.plan.needs_choice) SaySteps("next", local.plan.steps.front(), lines);
   for (const causes::ClusterPlan& other : local.otherwise)
     SayOtherChoice(other, !local.plan.needs_choice, lines);
   return lines;

@@ -118,8 +118,8 @@ TEST_CASE("EachChoiceBetweenHistoriesHasItsSteps") {
   const std::string said =
       fmt::format("{}", fmt::join(ToText(report::Answer(machine.members(), *local)), "\n"));
   INFO(said);
-  CHECK(said.contains("\nnext      1. choose one of the following plans"));
-  const std::size_t otherwise = said.find("\neither    to keep the data of m1");
+  CHECK(said.contains("\nnext      choose one of the following plans"));
+  const std::size_t otherwise = said.find("\nchoice    m1");
   CHECK(said.find("apply /m0 --accept-loss") < otherwise);
   REQUIRE(said.contains("apply /m1 --accept-loss"));
   CHECK(said.find("apply /m1 --accept-loss") > otherwise);

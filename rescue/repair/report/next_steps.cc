@@ -128,6 +128,12 @@ Steps RescueOtherEtcd(const Outcome& outcome) {
 
 }  // namespace
 
+std::string SnapshotAdvice(const node::Node& host) {
+  return fmt::format(
+      "take a new full snapshot{}, so that later backups do not depend on the old ones",
+      host.kind->name == "gardener" ? " (request /snapshot/full from the sidecar)" : "");
+}
+
 bool IsFull(const Outcome& outcome) {
   if (outcome.plan->compaction) return false;  // QuotaStep covers a compaction that is not enough.
   if (outcome.plan->refuses_writes) return true;
@@ -269,6 +275,7 @@ std::vector<Steps> NextSteps(const Outcome& outcome) {
     Append(steps.back(), node::StepsFor(host, host.kind->procedures.restart));
   }
   add(RemoveOldDatabaseStep(outcome));
+  if (outcome.backup) say(SnapshotAdvice(host));
   // With a disk or a copy, the operator is on neither of these nodes.
   if (is_elsewhere) {
     const StepPlace there =

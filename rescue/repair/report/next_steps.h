@@ -25,4 +25,7 @@ bool HadOnlyOneMember(const Outcome& outcome);
 // After a restore from a backup: the command that prints what it has given up, or an empty string.
 std::string FetchCommand(const Outcome& outcome);
 
+// The last step after a restore.
+std::string SnapshotAdvice(const node::Node& host);
+
 }  // namespace rescue::report

@@ -10,6 +10,7 @@
 #include "rescue/common/edit/executor.h"
 #include "rescue/etcd/backup/restore_builder.h"
 #include "rescue/etcd/compare/compare_members.h"
+#include "rescue/etcd/compare/ways_out.h"
 #include "rescue/etcd/plan/plan.h"
 #include "rescue/repair/report/boot_safety.h"
 #include "rescue/repair/report/disk_preparation.h"
@@ -111,6 +112,7 @@ struct Inspected {
 struct Planned : Inspected {
   std::optional<etcd::Advice> advice;  // if it was asked for, or if the plan could not be made
   std::optional<etcd::Plan> plan;
+  std::vector<etcd::WayOut> ways_out;   // beside a restore, best first; may be empty
   etcd::PlanOptions options;            // with these, the same plan is made again
   std::vector<Prose> lasting_warnings;  // those that still need attention after an apply
   // The members that earlier rescues have removed, and that have not come back yet.
@@ -138,6 +140,7 @@ struct Rehearsed : Planned {
 struct Applied : Rehearsed {
   std::optional<edit::ApplyOutcome> applied;
   std::optional<backup::Built> built;
+  bool was_shown = false;      // The plan was printed in this run, before a prompt.
   edit::FileVersions written;  // for the verification
 };
 

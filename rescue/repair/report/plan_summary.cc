@@ -8,29 +8,30 @@ namespace {
 using Lines = std::vector<AnswerLine>;
 using Weight = AnswerLine::Weight;
 
-// A lease renewal is recorded in the data, so it is more reliable than a file's time.
-std::string LastChange(const etcd::Findings& findings) {
-  const bool has_renewal = findings.last_renewed > 0;
-  return fmt::format(
-      "last change {} ({})",
-      FormatTime(has_renewal ? findings.last_renewed : findings.last_written, "%F %H:%M UTC"),
-      has_renewal ? "a Kubernetes lease renewal" : "file time; copying can reset it");
-}
-
 void AddKeptAndLost(const Outcome& outcome, Lines& lines) {
   const etcd::Plan& plan = *outcome.plan;
   // Without a loss, the only entry of `lost` restates `at_risk`.
   if (plan.loss.none() && !plan.at_risk.empty() && plan.lost.size() <= 1) {
+    if (outcome.applied) return;
     lines.push_back({"kept", "every acknowledged write on this disk"});
-    if (outcome.findings) lines.push_back({"", LastChange(*outcome.findings)});
+    if (outcome.findings) lines.push_back({"", etcd::DescribeLastChange(*outcome.findings)});
     lines.push_back({"at risk", plan.at_risk, false, Weight::kStrong});
     return;
   }
   const Weight weight = plan.loss.none() ? Weight::kStrong : Weight::kBad;
   std::string label = "lost";
-  for (const std::string& text : plan.lost) {
-    lines.push_back({std::exchange(label, ""), text, false, weight});
+  for (const Prose& text : plan.lost) {
+    lines.push_back({std::exchange(label, ""),
+                     outcome.applied ? text.WithoutOptions() : text.text(), false, weight});
   }
+}
+
+void AddBetterWay(const Outcome& outcome, Lines& lines) {
+  const auto repair =
+      std::ranges::find(outcome.ways_out, etcd::WayOut::Kind::kRepair, &etcd::WayOut::kind);
+  if (repair == outcome.ways_out.end() || outcome.plan->loss.none()) return;
+  lines.push_back(
+      {"otherwise", Offer("recovering this member[ (omit <--from>)] loses {}", repair->loss)});
 }
 
 void AddChanges(const Outcome& outcome, Lines& lines) {
@@ -60,9 +61,30 @@ void AddChanges(const Outcome& outcome, Lines& lines) {
 
 }  // namespace
 
-std::vector<AnswerLine> PlanSummary(const Outcome& outcome) {
+std::string DescribeReplay(const Outcome& outcome) {
+  const std::uint64_t writes =
+      etcd::Excess(outcome.plan->state.highest_revision, outcome.backup->revision);
+  if (writes == 0) return {};
+  return fmt::format(", and up to {} from this member's WAL",
+                     Plural(writes, "# later write", "# later writes"));
+}
+
+std::vector<AnswerLine> PromiseLines(const Outcome& outcome) {
   Lines lines;
+  if (outcome.backup) {
+    lines.push_back(
+        {"from", backup::Describe(*outcome.backup, std::time(nullptr)) + DescribeReplay(outcome)});
+  }
+  if (outcome.applied && outcome.was_shown) return lines;
   AddKeptAndLost(outcome, lines);
+  for (const std::string& text : outcome.plan->left_behind)
+    lines.push_back({"lost", text, false, Weight::kBad});
+  return lines;
+}
+
+std::vector<AnswerLine> PlanSummary(const Outcome& outcome) {
+  Lines lines = PromiseLines(outcome);
+  AddBetterWay(outcome, lines);
   AddChanges(outcome, lines);
   return lines;
 }

@@ -6,6 +6,13 @@
 
 namespace rescue::report {
 
+// Returns what a restore has beyond its backup, as the end of a sentence; may be empty.
+std::string DescribeReplay(const Outcome& outcome);
+
+// The lines `from`, `kept` and `lost` of the plan's promise. After an apply, a loss is repeated unless
+// the operator has just seen it.
+std::vector<AnswerLine> PromiseLines(const Outcome& outcome);
+
 // `outcome` must have a plan.
 std::vector<AnswerLine> PlanSummary(const Outcome& outcome);
 

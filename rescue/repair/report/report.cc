@@ -8,6 +8,7 @@
 #include "rescue/etcd/inspect/diagnosis.h"
 #include "rescue/etcd/plan/json.h"
 #include "rescue/repair/report/answer.h"
+#include "rescue/repair/report/backups_text.h"
 #include "rescue/repair/report/disk.h"
 #include "rescue/repair/report/lines.h"
 #include "rescue/repair/report/markdown.h"
@@ -296,6 +297,7 @@ json FrameJson(std::string_view command, const Status& status) {
 json PlanJson(const Outcome& outcome) {
   json document = etcd::ToJson(*outcome.plan);
   document["next_steps"] = TextsOf(NextSteps(outcome));  // their former place
+  if (!outcome.ways_out.empty()) document["ways_out"] = ToJson(outcome.ways_out);
   return document;
 }
 

@@ -21,6 +21,7 @@
 #include "rescue/repair/session/bump_basis.h"
 #include "rescue/repair/session/change.h"
 #include "rescue/repair/session/compaction_checks.h"
+#include "rescue/repair/session/find_ways.h"
 #include "rescue/repair/session/known_members.h"
 #include "rescue/repair/session/locked_build.h"
 #include "rescue/repair/session/open_backups.h"
@@ -107,6 +108,7 @@ class FromElsewhere final : public Change {
   std::optional<backup::MemberBase> member_base_;  // if the source is another member's database
   backup::Source source_;
   backup::RestorePlan restore_;
+  UniqueFd new_database_lock_;
   backup::Moment compared_;                    // the backup whose keys have been read
   std::optional<etcd::BumpBasis> bump_basis_;  // once for the whole run
 };
@@ -206,7 +208,7 @@ void FromElsewhere::ReadBackupKeys(const Request& request, const datadir::Target
   backup::Moment& moment = source_.moment;
   if (moment.at == compared_.at && moment.revision == compared_.revision)
     moment.keys = compared_.keys;
-  const bool has_own_keys = old != nullptr && old->backend && !backup::NeedsBase(old);
+  const bool has_own_keys = old != nullptr && (old->backend || old->log);
   const bool may_have_other_disks =
       request.disk && request.disk->compares_attached.value_or(host::IsAppliance());
   if (!moment.keys && (request.reads_keys || has_own_keys || may_have_other_disks ||
@@ -342,6 +344,10 @@ Result<std::string> FromElsewhere::Plan(const Context& context, Place& place, Pl
   }
   result.backup = source_.moment;
   result.added = restore_.added;
+  if (old != nullptr && result.ways_out.empty() &&
+      (context.request.command == Command::kPlan || !restore_.plan.loss.none())) {
+    ASSIGN_OR_RETURN(result.ways_out, FindWaysBeside(target, *old, source_, restore_));
+  }
   etcd::Plan& plan = restore_.plan;
   if (is_done) {
     plan.edits.clear();
@@ -407,7 +413,7 @@ Result<std::string> FromElsewhere::Rehearse(const Context& context, const Place&
   ASSIGN_OR_RETURN(const auto verified,
                    backup::Verify(source_, TellOf(Stage::kRehearse, context.observer)));
   RETURN_IF_ERROR(backup::RehearseMember(*target.data, *verified.source, restore_));
-  result.backup->revision = verified.revision;
+  result.backup->revision = result.plan->state.revision = verified.revision;
   std::ranges::copy(verified.notes, std::back_inserter(result.plan->warnings));
   if (!restore_.carries_log) {
     etcd::Plan& plan = *result.plan;
@@ -427,19 +433,20 @@ Result<std::string> FromElsewhere::Apply(const Context& context, const Place& pl
                                          Applied& result) {
   const datadir::Target& target = place.target();
   backup::RestoreBuilder builder(source_, restore_, TellOf(Stage::kApply, context.observer));
-  UniqueFd lock;
-  LockedBuild locked(builder, *target.places.directory, "snap/db", lock);
+  LockedBuild locked(builder, *target.places.directory, "snap/db", new_database_lock_);
   auto applied = edit::Apply(*target.data, *target.journal.files, target.journal.directory,
                              restore_.plan.edits, "restore from a backup", &locked,
                              place.CheckAfterLastEdit());
   result.built = builder.built();
+  result.built->promised = {};
   if (!applied) return Fail(std::move(applied).error());
   const backup::Built& built = builder.built();
   applied->data_bytes = built.copied_bytes + built.delta_bytes;
   result.applied = *applied;
   etcd::Plan& plan = *result.plan;
-  result.backup->revision = built.revision;
-  plan.revision_after = built.revision + restore_.options.bump();
+  plan.state = built.promised;
+  result.backup->revision = plan.state.revision;
+  plan.revision_after = plan.state.revision + restore_.options.bump();
   if (built.compaction) {
     plan.compaction = built.compaction;
     NoteQuota(target, plan);

@@ -72,6 +72,47 @@ struct Scene {
   }
 };
 
+TEST_CASE("AResultThatDiffersFromThePlanIsRolledBack") {
+  Scene scene;
+  const Unpacked member("3516-leader");
+  const auto before = testing::TreeOf(*member.Files());
+  scene.request.quick = GENERATE(false, true);
+  // During the prompt, the backup is replaced by one that is valid too, but has another key.
+  scene.request.confirm = [&] {
+    const auto time = fs::last_write_time(scene.snapshot);
+    Bytes database = rescue::testing::ReadFileBytes(scene.source.data() + "/member/snap/db");
+    const std::string_view name = "obj-w1-0025";
+    for (auto at = AsText(database).find(name); at != std::string_view::npos;
+         at = AsText(database).find(name, at + 1))
+      database[at] = std::byte{'?'};
+    rescue::testing::WriteFileBytes(scene.source.data() + "/member/snap/db", database);
+    SaveSnapshot(scene.source, scene.snapshot);
+    fs::last_write_time(scene.snapshot, time);
+    return Status();
+  };
+  const Status applied = scene.Do(kApply, member.data());
+  REQUIRE(!applied);
+  INFO(applied.error().message);
+  CHECK(applied.error().kind == ErrorKind::kRolledBack);
+  CHECK(applied.error().message.contains("the result differs from the plan"));
+  CHECK(!scene.outcome.applied);
+  CHECK(testing::TreeOf(*member.Files()) == before);
+}
+
+TEST_CASE("ACopyThatDiffersFromItsSnapshotIsRolledBack") {
+  Scene scene;
+  scene.NameMember();
+  const std::string data = (scene.folder.path() / "new").string();
+  scene.watching.at_first_write = [&] {
+    REQUIRE(
+        RealFileSystem::OpenRoot(data).value()->WriteAt("member.new/snap/db", 4000, AsBytes("x")));
+  };
+  const Status applied = scene.Do(kApply, data);
+  REQUIRE(!applied);
+  CHECK(applied.error().message.contains("the copy of the backup differs"));
+  CHECK(!fs::exists(data + "/member"));
+}
+
 TEST_CASE("VerifyingBackupsIsAnActivityWithATotal") {
   const Scene scene;
   const fs::path store = scene.folder.path() / "store";

@@ -131,7 +131,8 @@ TEST_CASE("AfterAGapTheLossCountsTheEntriesSinceTheBase") {
   CHECK(plan.loss.has_upper_bound());
   CHECK(plan.loss.writes == copies.newest() - copies.applied());
   CHECK(plan.lost.front().text().starts_with(fmt::format("up to {} writes", plan.loss.writes)));
-  CHECK(plan.lost.front().text().contains("(omit --from) loses") == has_database);
+  CHECK(compat::Contains(copies.outcome.ways_out, etcd::WayOut::Kind::kRepair,
+                         &etcd::WayOut::kind) == has_database);
   CHECK(fmt::format("{}", fmt::join(plan.warnings, "\n")).contains("the WAL is missing entries"));
 }
 

@@ -164,6 +164,7 @@ class FromItself final : public Change {
   etcd::PlanOptions options_;
   std::string moved_;  // what FollowAddress has said
   std::optional<etcd::RehearsedPlan> rehearsed_;
+  std::optional<etcd::Findings> findings_again_;  // after the data was reopened
   UniqueFd new_database_lock_;
 };
 
@@ -233,14 +234,9 @@ Result<std::string> FromItself::RehearsePlan(const datadir::Target& target,
 Status FromItself::PlanAgain(const Context& context, Place& place, Rehearsed& result) {
   const datadir::Target& target = place.target();
   const etcd::Plan expected = *result.plan;
-  // The pages are the same as they were. Where some are damaged, what can be had of them again is
-  // part of the plan.
-  const auto& check = result.findings->check;
-  const bool is_known =
-      check && check->clean() && check->unreadable_count == 0 && result.findings->amends.empty();
-  auto inspection = InspectOptionsFor(context, target, Stage::kApply, result.findings.get());
-  if (is_known) inspection.checked = &*check;
-  ASSIGN_OR_RETURN(const auto findings, etcd::Inspect(*target.data, inspection));
+  const auto inspection = InspectOptionsFor(context, target, Stage::kApply, result.findings.get());
+  ASSIGN_OR_RETURN(findings_again_, etcd::Inspect(*target.data, inspection));
+  const etcd::Findings& findings = *findings_again_;
   std::optional<etcd::Plan> finish;
   RETURN_IF_ERROR(datadir::RefuseUnfinished(target, &finish));
   ASSIGN_OR_RETURN(auto plan, finish ? Result<etcd::Plan>(*std::move(finish))
@@ -259,6 +255,9 @@ Result<std::string> FromItself::Apply(const Context& /*context*/, const Place& p
                                       Applied& result) {
   const datadir::Target& target = place.target();
   const etcd::Plan& plan = rehearsed_->plan();
+  RETURN_IF_ERROR(etcd::PromiseKeys(*target.data,
+                                    findings_again_ ? *findings_again_ : *result.findings, plan,
+                                    result.plan->state));
   edit::Builder* builder = plan.builder.get();
   std::optional<LockedBuild> locked;
   if (plan.compacts_database()) {

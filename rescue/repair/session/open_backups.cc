@@ -58,6 +58,13 @@ Status ListFolder(const OpenBackups& backups, bool read, const BackupProgress& p
     listing.newest = backup::MomentOf(*chain, listing.survey->reachable);
   }
   listing.obstacle = listing.survey->obstacle;
+  // The name of a plain snapshot has no revision.
+  if (const auto& named = listing.survey->chain; !read && named && named->full.is_loose) {
+    const auto chain = backup::NewestChain(store, contents);
+    if (chain) listing.newest = backup::MomentOf(*chain, chain->reachable);
+    listing.survey->chain = chain.value_or(*named);
+    if (!chain) listing.obstacle = chain.error();
+  }
   return {};
 }
 

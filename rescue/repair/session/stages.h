@@ -32,7 +32,8 @@ bool IsToBeWritten(const Request& request, const Place& place, const std::vector
 Status Confirm(const Instances& unlocked, const std::vector<Rehearsed>& plans);
 // Writes the undo journal, and then the edits.
 Result<Applied> Apply(const Instance& instance, Rehearsed rehearsed);
-// Reads the data back, and simulates etcd's start on it.
+// Reads the data back, checks it against the plan's promise, and simulates etcd's start on it. If
+// that fails, the change is rolled back.
 Result<Verified> Verify(const Instance& instance, Applied applied);
 // Saves the report beside the undo journal. If that fails, the rescue gets a warning.
 Status KeepReport(const Instance& instance, Verified verified);
@@ -42,7 +43,7 @@ Status KeepReport(const Instance& instance, Verified verified);
 // Verify for data that this run has not written.
 Status VerifyAsItIs(const Instance& instance);
 // The check of Verify, without a stage of its own.
-Result<etcd::BootVerdict> SimulateStart(const Instance& instance, const Inspected& before,
+Result<etcd::BootVerdict> SimulateStart(const Instance& instance, const Planned& before,
                                         const edit::FileVersions& written, bool check_backend);
 
 }  // namespace rescue::session

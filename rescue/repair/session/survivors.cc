@@ -37,7 +37,7 @@ Status AddKeysToCopy(const OpenSurvivor& open, const std::optional<etcd::CommonR
   std::optional<etcd::HashOptions> options;
   if (hash_at && copy.has_backend) options = {hash_at->revision, hash_at->compact_revision};
   const auto read = [&](const FileView& data) -> Result<etcd::KeysAndHash> {
-    return etcd::ReadKeysAndHash(data, *open.findings, options);
+    return etcd::ReadKeysAndHash(data, *open.findings, {.hash = options});
   };
   ASSIGN_OR_RETURN(etcd::KeysAndHash both, ReadAll(*open.target->data, read));
   copy.keys = std::move(both.keys);

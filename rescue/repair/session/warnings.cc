@@ -80,7 +80,7 @@ void AddMemberWarnings(const Request& request, causes::ApplyPermit permit, Rehea
       matters ? std::move(permit) : causes::ApplyPermit();
   for (const std::string& line : members.left_behind) {
     plan.warnings.push_back(line);
-    rehearsed.lasting_warnings.push_back(line);
+    plan.left_behind.push_back(line);
   }
   if (members.warning.empty()) return;
   plan.warnings.insert(plan.warnings.begin(), members.warning);

@@ -24,11 +24,34 @@ Status ReadBack(const Instance& instance, bool check_backend, Verified& result) 
   });
 }
 
+Status AsFailedVerification(Status status) {
+  if (!status) status.error().kind = ErrorKind::kVerificationFailed;
+  return status;
+}
+
+// A result that could not be read is unknown and not wrong, so it stays. So do replaced files that
+// an etcd may have opened meanwhile.
+Status TakeBack(const Instance& instance, Error failure, Verified& result) {
+  const datadir::Target& target = instance.target();
+  const bool is_in_place =
+      result.plan->strategy == etcd::Strategy::kForceNewCluster && !result.plan->compaction;
+  if (IsReadError(failure) || (!is_in_place && instance.place.HasEtcdStarted()) ||
+      !edit::Undo(*target.data, *target.journal.files, target.journal.directory)) {
+    failure.message += "; the change was not rolled back";
+    failure.hint = "keep etcd stopped, run `undo`, and then try again";
+    return AsFailedVerification(Fail(std::move(failure)));
+  }
+  result.applied.reset();
+  return Fail(ErrorKind::kRolledBack, "apply-rolled-back",
+              failure.message + "; all changes were rolled back", failure.hint);
+}
+
 // Pages that no edit touches were checked by the inspection, and a new database when it was built.
 bool NeedsPageCheck(const Request& request, const Applied& applied) {
   const bool is_checked =
       applied.built || (applied.findings && OnlyCommitIsNew(*applied.findings, *applied.plan));
-  return !request.quick && !is_checked && applied.plan->backend_pages > 0;
+  const bool only_appends = applied.plan->state.keys.empty();
+  return !(request.quick && only_appends) && !is_checked && applied.plan->backend_pages > 0;
 }
 
 // The next steps depend on the node as it is now, and on the users in the new data.
@@ -64,6 +87,7 @@ Result<Applied> Apply(const Instance& instance, Rehearsed rehearsed) {
   const Context& context = instance.context;
   return context.Extend<Applied>(std::move(rehearsed), [&](Applied& result) {
     return context.Do(Stage::kApply, [&]() -> Result<std::string> {
+      result.was_shown = context.request.confirm != nullptr;
       if (instance.is_reopened) {
         RETURN_IF_ERROR(instance.change.PlanAgain(context, instance.place, result));
         AddNodeWarnings(instance.target(), result);
@@ -77,7 +101,9 @@ Result<Applied> Apply(const Instance& instance, Rehearsed rehearsed) {
 Result<Verified> Verify(const Instance& instance, Applied applied) {
   const bool check_backend = NeedsPageCheck(instance.request(), applied);
   return instance.context.Extend<Verified>(std::move(applied), [&](Verified& result) -> Status {
-    RETURN_IF_ERROR(ReadBack(instance, check_backend, result));
+    Status verified = ReadBack(instance, check_backend, result);
+    result.plan->state.keys.clear();
+    if (!verified) return TakeBack(instance, std::move(verified).error(), result);
     if (instance.is_first) instance.place.RestateLosses(*result.plan);
     PublishSiteAfter(instance, result);
     return {};
@@ -99,12 +125,12 @@ Status KeepReport(const Instance& instance, Verified verified) {
 Status VerifyAsItIs(const Instance& instance) {
   RETURN_IF_ERROR(datadir::RefuseUnfinished(instance.target()));
   RETURN_IF_ERROR(instance.context.Produce(Verified(), [&](Verified& result) {
-    return ReadBack(instance, !instance.request().quick, result);
+    return AsFailedVerification(ReadBack(instance, !instance.request().quick, result));
   }));
   return {};
 }
 
-Result<etcd::BootVerdict> SimulateStart(const Instance& instance, const Inspected& before,
+Result<etcd::BootVerdict> SimulateStart(const Instance& instance, const Planned& before,
                                         const edit::FileVersions& written, bool check_backend) {
   const FileView& data = *instance.target().data;
   auto inspection =
@@ -113,9 +139,10 @@ Result<etcd::BootVerdict> SimulateStart(const Instance& instance, const Inspecte
   // The page check after a repair reads the whole database, not only the edited pages.
   auto findings = check_backend ? etcd::Inspect(data, inspection)
                                 : etcd::Inspect(edit::EditedView(data, written), inspection);
-  if (findings) return etcd::Verify(*findings);
-  findings.error().kind = ErrorKind::kVerificationFailed;
-  return Fail(std::move(findings).error());
+  RETURN_IF_ERROR(findings);
+  ASSIGN_OR_RETURN(etcd::BootVerdict verdict, etcd::Verify(*findings));
+  if (before.plan) RETURN_IF_ERROR(etcd::CheckPromise(data, *findings, before.plan->state));
+  return verdict;
 }
 
 }  // namespace rescue::session

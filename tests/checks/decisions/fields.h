@@ -40,10 +40,11 @@ RESCUE_FIELDS(etcd::KeySpaceHash, hash, revision, compact_revision, latest_revis
               compaction_pending, records);
 RESCUE_FIELDS(etcd::Copy, label, unreadable, cluster_id, member_id, member_name, cluster_version,
               server_version, has_log, is_log_intact, term, last_term, last_index, commit, terms,
-              entry_samples, origin, serves, is_running, followers, has_backend, consistent_index,
-              revision, compact_revision, hash, keys, samples, bumps, unapplied_writes,
-              differs_from, repair_loss, is_beyond_repair, learner, removed, alone, damage,
-              corrupt_members, peer_urls, partner_urls);
+              entry_samples, origin, replaced_cluster, has_logged_writes, last_change, serves,
+              is_running, followers, has_backend, consistent_index, revision, compact_revision,
+              hash, keys, samples, bumps, unapplied_writes, differs_from, repair_loss,
+              is_beyond_repair, learner, removed, alone, damage, corrupt_members, peer_urls,
+              partner_urls);
 
 RESCUE_FIELDS(causes::KeyHash, revision, compact_revision, hash);
 RESCUE_FIELDS(causes::ClusterState, alarms, db_size, version, needs_login);

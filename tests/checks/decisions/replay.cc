@@ -51,7 +51,11 @@ void ReplayCompare(Command& command, const Recording& recording) {
     return;
   }
   report::OfferListsOfKeys(plan->comparison, plan->choices);
-  command.prints = JoinLines(report::ToText(report::Answer(*plan, plan->comparison)));
+  auto answer = report::Answer(*plan, plan->comparison);
+  for (const etcd::Choice& choice : plan->choices) {
+    if (plan->needs_choice) report::SayChoice(plan->comparison, choice, answer);
+  }
+  command.prints = JoinLines(report::ToText(answer));
   // The operator takes the first choice, with `compare --keep`.
   if (plan->needs_choice) {
     command.advice = {.keep = plan->comparison.survivors[plan->choices.front().kept].label,

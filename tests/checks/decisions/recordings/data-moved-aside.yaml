@@ -140,6 +140,7 @@ commands:
               - "log-missing: read the WAL: no WAL files (*.wal) found in member/wal"
               - "the database's \"key\" bucket, which holds all keys, is missing"
           path: /var/lib/etcd/member.replaced
+          is_given_up: true
           put_back:
             - {command: mv /var/lib/etcd/member /var/lib/etcd/member.replaced-2}
             - {command: mv -T /var/lib/etcd/member.replaced /var/lib/etcd/member}

@@ -242,12 +242,13 @@ commands:
     advice: {keep: m3, next: [compare, stop, stop, apply, diagnose]}
     prints: |
       Only one of these histories can be kept, and you have to choose.
-      because   each history may have data that you want
-                m1: its history has forked from that of m3
-                m2: its history has forked from that of m3
-      diverged  m1 and m3 have committed different entries from index 12 on
-                m2 and m3 have committed different entries from index 12 on
-      choice    keeping m3 loses 14 to 16 writes that only m1 and m2 have
+
+      choice    m3
+                last change unknown
+                keeping m3 loses 14 to 16 writes that only m1 and m2 have
+
+      choice    m1 and m2
+                last change unknown
                 keeping m1 loses 59 to 61 writes that only m3 has
   - diagnose: m3/3
     like: m3

@@ -308,10 +308,13 @@ commands:
     advice: {keep: m3, next: [compare, apply, diagnose]}
     prints: |
       Only one of these histories can be kept, and you have to choose.
-      because   each history may have data that you want
-                m1: its history has forked from that of m3
-      diverged  m1 and m3 have different data at revision 8
-      choice    keeping m3 loses 11 to 17 writes that only m1 has
+
+      choice    m3
+                last change unknown
+                keeping m3 loses 11 to 17 writes that only m1 has
+
+      choice    m1
+                last change unknown
                 keeping m1 loses 79 to 85 writes that only m3 has
   - diagnose: m3/3
     like: m3

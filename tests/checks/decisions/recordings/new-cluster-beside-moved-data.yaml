@@ -137,7 +137,7 @@ commands:
                 mv /var/lib/etcd/member /var/lib/etcd/member.replaced
                 mv -T /var/lib/etcd/member.bak /var/lib/etcd/member
                 etcd-rescue diagnose /var/lib/etcd
-      next      to keep the current data, move that copy to another place
+      next      to keep the current data, move /var/lib/etcd/member.bak to another place
   - diagnose: m1/2
     like: m1
     observed:
@@ -191,6 +191,7 @@ commands:
             samples: {2-18: 1}
             alone: true
           path: /var/lib/etcd/member.replaced
+          is_given_up: true
           put_back:
             - {command: mv /var/lib/etcd/member /var/lib/etcd/member.replaced-2}
             - {command: mv -T /var/lib/etcd/member.replaced /var/lib/etcd/member}
@@ -223,7 +224,6 @@ commands:
       data      term 2, index 88; a repair would lose nothing on this disk
       checked   database, WAL, alarms, free space, configuration, certificates, other
                 members, etcd's log
-      note      /var/lib/etcd/member.replaced is not in use. It holds 11 to 17 writes
       next      start etcd: mv /root/etcd.yaml /etc/kubernetes/manifests/
   - diagnose: m2
     like: m1

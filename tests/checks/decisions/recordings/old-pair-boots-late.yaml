@@ -323,12 +323,14 @@ commands:
     advice: {keep: m1, next: [compare, stop, stop, rejoin, rejoin, diagnose]}
     prints: |
       Only one of these histories can be kept, and you have to choose.
-      because   the survivors belong to different clusters (00fb2a1dda88565b,
-                a5676433f9828050), so you must choose the cluster to recover
-                m2: it has gone on with a quorum, although m1 was restored
-                m3: it has gone on with a quorum, although m1 was restored
-      choice    keeping m1 loses 31 to 38 writes that only m2 and m3 have
-                keeping m2 undoes the restore, and loses 77 to 84 writes
+
+      choice    m1 (serving now)
+                last change unknown
+                keeping m1 may undo a restore, and loses 31 to 38 writes
+
+      choice    m2 and m3 (serving now)
+                last change unknown
+                keeping m2 may undo a restore, and loses 77 to 84 writes
   - diagnose: m3/3
     like: m1/2
     observed:

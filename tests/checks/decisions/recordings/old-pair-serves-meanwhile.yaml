@@ -300,11 +300,12 @@ commands:
     advice: {keep: m1, next: [compare, stop, wait, wait, rejoin, diagnose]}
     prints: |
       Only one of these histories can be kept, and you have to choose.
-      because   each history may have data that you want
-                m2: it is equally good
-                m3: its history has forked from that of m1
-      diverged  m1 and m3 have committed different entries from index 99 on
-                m2 and m3 have committed different entries from index 99 on
-      choice    keeping m1 loses 11 to 18 writes that only m3 has
+
+      choice    m1 and m2
+                last change unknown
+                keeping m1 loses 11 to 18 writes that only m3 has
+
+      choice    m3 (serving now)
+                last change unknown
                 keeping m3 loses 69 to 76 writes that only m1 and m2 have
     depends_on_timing: true

@@ -314,11 +314,13 @@ commands:
     advice: {keep: m1, next: [compare, stop, stop, rejoin, rejoin, diagnose]}
     prints: |
       Only one of these histories can be kept, and you have to choose.
-      because   the survivors belong to different clusters (00fb2a1dda88565b,
-                6315452a6f1edd47), so you must choose the cluster to recover
-                m2: its history has forked from that of m1
-                m3: its history has forked from that of m1
-      choice    keeping m1 loses 2 to 16 writes that only m2 and m3 have
+
+      choice    m1 (serving now)
+                last change unknown
+                keeping m1 loses 2 to 16 writes that only m2 and m3 have
+
+      choice    m2 and m3 (serving now)
+                last change unknown
                 keeping m2 loses 49 to 63 writes that only m1 has
   - diagnose: m3/3
     like: m1/2

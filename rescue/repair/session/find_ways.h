@@ -1,0 +1,27 @@
+// Plans the repair of a member and the restore of its backups, for etcd::ListWaysOut. Nothing is written.
+#pragma once
+
+#include "rescue/etcd/backup/restore_builder.h"
+#include "rescue/etcd/compare/ways_out.h"
+#include "rescue/repair/session/open_backups.h"
+
+namespace rescue::session {
+
+// `old` describes the target's member, and is null if it has none. Of the backups, the latest one is
+// compared with it, and older ones only while every way has a loss.
+Result<std::vector<etcd::WayOut>> FindWaysOut(const datadir::Target& target,
+                                              const etcd::Findings* old,
+                                              std::vector<backup::Source> backups);
+
+// The same for one file or store, as far as the listing has found it restorable.
+Result<std::vector<etcd::WayOut>> FindWaysOut(const datadir::Target& target,
+                                              const etcd::Findings* old, const OpenBackups& backups,
+                                              const BackupListing& listing);
+
+// The same for a restore that is planned already.
+Result<std::vector<etcd::WayOut>> FindWaysBeside(const datadir::Target& target,
+                                                 const etcd::Findings& old,
+                                                 const backup::Source& source,
+                                                 const backup::RestorePlan& restore);
+
+}  // namespace rescue::session

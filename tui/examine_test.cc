@@ -1,0 +1,54 @@
+#include "tui/examine.h"
+
+#include <catch2/catch_test_macros.hpp>
+
+#include "rescue/live/local/this_node.h"
+#include "tests/support/fixtures.h"
+#include "tui/member_variants_testing.h"
+
+namespace rescue::tui {
+namespace {
+
+TEST_CASE("TheWizardOrdersBackupsByContentAndProposesOneThatLosesLess") {
+  namespace fs = std::filesystem;
+  const rescue::testing::TemporaryDirectory temporary;
+  const fs::path root = temporary.path();
+  // A directory stands in for the disk, and the link resolves "DISK:/PATH".
+  const std::string disk = root / "disk";
+  fs::create_directory(disk);
+  fs::create_directory_symlink(disk, disk + ":");
+  for (const std::string name : {"newer", "older"}) {
+    testing::MakeVariant(name, root / name);
+    fs::copy_file(root / name / etcd::kBackendPath, fs::path(disk) / (name + ".db"));
+  }
+  fs::last_write_time(disk + "/newer.db",
+                      fs::last_write_time(disk + "/older.db") - std::chrono::hours(1));
+  const std::vector<FoundBackup> backups = {{disk, "/older.db"}, {disk, "/newer.db"}};
+
+  const auto request_for = [](const Place& place) {
+    session::Request request;
+    request.live = live::ThisNode();
+    request.data_directory = place.data_directory;
+    return request;
+  };
+  const auto examine = [&](const std::string& variant) {
+    if (!fs::exists(root / variant)) testing::MakeVariant(variant, root / variant);
+    fs::create_directory(root / "nodes" / variant);
+    fs::rename(root / variant, root / "nodes" / variant / "etcd");
+    session::Observer silent;
+    const Examined examined =
+        Examine({{root / "nodes" / variant / "etcd", "", ""}}, request_for, silent, backups).at(0);
+    CHECK(examined.backups.at(0).path == "/newer.db");
+    CHECK(examined.has_latest_backup);
+    REQUIRE(examined.proposal);
+    CHECK(examined.proposal->outcome.plan->loss.none());
+    return examined.proposal->change.backup.from;
+  };
+  fs::create_directory(root / "nodes");
+  CHECK(examine("newer").empty());
+  CHECK(examine("older") == disk + ":/newer.db");
+  CHECK(examine("newer-corrupt") == disk + ":/newer.db");
+}
+
+}  // namespace
+}  // namespace rescue::tui
