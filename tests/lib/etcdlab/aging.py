@@ -42,6 +42,12 @@ def _put_request(api_version, kind, path, generation):
             + field(2, b"k8s\0" + field(1, type_meta) + field(2, field(1, metadata))))
 
 
+def _node_report(name, generation):
+    """A kubelet rewrites its Node every five minutes, without a lease."""
+    body = field(1, field(1, b"v1") + field(2, b"Node")) + field(2, field(1, field(1, name) + field(7, generation)))
+    return field(1, b"/registry/minions/" + name) + field(2, b"k8s\0" + body)
+
+
 def _heartbeat(revision):
     return _put_request("coordination.k8s.io/v1", "Lease", LEASES[revision % len(LEASES)], revision)
 
@@ -71,6 +77,8 @@ class _History:
             return not self._pipeline.call("KV/Range", [field(1, b"\0") + field(4, start - 1)])
 
         self._call("KV/Put", _put_request(*KINDS[number % len(KINDS)], f"default/app-{number}", 1))
+        for node in range(3):
+            self._call("KV/Put", _node_report(b"node-%d" % node, number))
         wait_until("the heartbeats", send_heartbeats)
         if number > 0:
             wait_until("a compaction", compact)

@@ -60,6 +60,9 @@ def same_as_from_a_folder(bench, server):
         check(content(data_dir) == expected, "another key space than from a folder")
         for each in (listed, run):
             each.tells_no(list(secrets_in(options)))
+        full, = (name for name in os.listdir(os.path.join(folder, "v2")) if name.startswith("Full-"))
+        _, run = restore(bench, "rolled-back", "%s/v2/%s" % (place, full), *options)
+        check(run.status == 0 and run.answer["plan"]["revision_after"] > 10**9, "the rollback is not bumped: " + run.printed)
         denied = Run(bench, ["backups", "--from", place + "-not-there"], *options)
         check(denied.status != 0 and denied.code(), "a prefix without backups is no error")
     return "a full and %d deltas, restored as from a folder" % backups.DELTAS
