@@ -50,6 +50,13 @@ std::uint64_t CountWritesAfterBackup(const etcd::Findings& joined, const Source&
   return etcd::Excess(entries, other_entries + in_deltas);
 }
 
+const char* DescribeNoLaterWrites(const etcd::Findings& old) {
+  return old.log && old.log->end.kind == raftlog::LogEndKind::kDamaged
+             ? "all writes after the backup; this member has none, unless they are in the corrupt "
+               "part of its WAL"
+             : "any writes after the backup; this disk has none";
+}
+
 // The member's database is corrupt or lost, and its WAL is not replayed.
 Status ExplainLossByWal(const FileView& data, const etcd::Findings& old,
                         const etcd::Findings& joined, const Source& source, RestorePlan& restore) {
@@ -100,14 +107,8 @@ Status ExplainLossByWal(const FileView& data, const etcd::Findings& old,
   plan.loss.revisions = plan.loss.writes = std::max(
       {CountWritesAfterBackup(joined, source, last), by_contents, restore.unmatched_writes});
   plan.loss.unknown = old.log->end.kind == raftlog::LogEndKind::kDamaged;
-  if (plan.loss.writes == 0 && !plan.loss.unknown) {
-    plan.lost.emplace_back("any writes after the backup; this disk has none");
-    return {};
-  }
   if (plan.loss.writes == 0) {
-    plan.lost.push_back(
-        "all writes after the backup; this member has none, unless they are in the corrupt part of "
-        "its WAL");
+    plan.lost.emplace_back(DescribeNoLaterWrites(old));
     return {};
   }
   plan.lost.push_back(fmt::format(
@@ -128,7 +129,11 @@ Status ExplainLossByContents(const FileView& data, const etcd::Findings& old, co
   restore.loses_keys = lost.matters() && !lost.writes.none() && !lost.only_lags;
   plan.loss.users = lost.has_own_users;
   if (lost.writes.none() && !plan.loss.users) {
-    plan.lost.emplace_back("any writes after the backup; this disk has none");
+    // Each entry after a corrupt part of the WAL may be a write that the comparison has not seen.
+    const std::uint64_t seen = std::max(old.LastIndex(), old.ConsistentIndex());
+    const std::uint64_t unseen = old.log ? etcd::Excess(LastKnownEntry(data, old), seen) : 0;
+    plan.loss.unknown = unseen > etcd::Excess(parting.second.total_writes, lost.total_writes);
+    plan.lost.emplace_back(DescribeNoLaterWrites(old));
     return {};
   }
   plan.loss.unknown = !lost.writes.at_most || !lost.keys ||

@@ -210,9 +210,10 @@ struct Restored {
 
 // A request for each letter of `kept`, `lost` and `later`, seven records on a leaf; those of `lost`
 // are zeros. The WAL has all from `logged` on. `before_gap` are its requests from entry 1 on, which
-// a received snapshot has superseded.
+// a received snapshot has superseded. `tail` is only in the WAL, and its first entry is corrupt.
 Restored WithoutLeaves(const std::string& kept, const std::string& lost, std::size_t logged,
-                       const std::string& later = "", const std::string& before_gap = "") {
+                       const std::string& later = "", const std::string& before_gap = "",
+                       const std::string& tail = "") {
   const std::string keys = kept + lost + later;
   testing::History history;
   raftlog::FreshLog log;
@@ -223,6 +224,10 @@ Restored WithoutLeaves(const std::string& kept, const std::string& lost, std::si
     entry.term = 1;
     entry.index = i + 1;
     entry.data = ToBytes(AsBytes(RequestFor(keys[i])));
+  }
+  for (std::size_t i = 0; i < tail.size(); ++i) {
+    log.entries.push_back({1, keys.size() + i + 1, raftlog::EntryType::kNormal,
+                           ToBytes(AsBytes(RequestFor(tail[i])))});
   }
   log.mark.emplace().index = logged;
   log.mark->term = 1;
@@ -248,13 +253,19 @@ Restored WithoutLeaves(const std::string& kept, const std::string& lost, std::si
   findings.backend_path = kBackendPath;
   findings.log = raftlog::ReadLog(files, kLogDirectory).value();
   if (!before_gap.empty()) AddEntriesBeforeGap(before_gap, files, *findings.log);
+  if (!tail.empty()) {
+    auto& entries = findings.log->entries;
+    findings.entries_after_end.assign(entries.end() - std::ssize(tail) + 1, entries.end());
+    entries.resize(entries.size() - tail.size());
+    findings.log->end.kind = raftlog::LogEndKind::kDamaged;
+  }
   const Reconstruction result = Reconstruct(files, findings).value().value();
   const auto after = edit::MakeOverlay(files, result.edits).value();
   Restored restored{"", !result.loss.has_gaps && result.loss.keys.names.empty()};
   for (const auto& [key, value] : RecordsOf(*after)) {
     restored.keys += AsText(DecodeKeyRecord(key, value).value().key);
   }
-  restored.keys += keys.substr(ReadBackend(*after, kBackendPath).value().consistent_index);
+  restored.keys += (keys + tail).substr(ReadBackend(*after, kBackendPath).value().consistent_index);
   restored.keys.erase(0, kept.size());
   std::erase(restored.keys, '.');
   return restored;
@@ -266,6 +277,10 @@ TEST_CASE("EqualWritesDoNotHideWhatLayBetweenThem") {
     CHECK(restored.keys == lost);
     CHECK(restored.is_lossless);
   }
+}
+
+TEST_CASE("WritesThatRepeatTheFirstRecordsPutNothingBeforeThem") {
+  CHECK_FALSE(WithoutLeaves("abcdefghijklmn", "", 14, "", "", "UVWXYZabcde").is_lossless);
 }
 
 // In each of these a client writes "hi" once more, later, and that is not where the gap begins.

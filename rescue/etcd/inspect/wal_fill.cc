@@ -355,6 +355,8 @@ class WindowFill {
     std::size_t run_start = last;
     while (run_start > before.next && writes_[run_start - 1].run_end == anchor.run_end) --run_start;
     const bool follows_gap = !position_ || before.run_end != anchor.run_end;
+    // Such an anchor only repeats an older write.
+    if (follows_gap && anchor.anchor <= before.revision) is_misaligned_ = true;
     for (const std::size_t first : {follows_gap ? run_start : last, last}) {
       const auto writes = WritesBetween(first, last + 1);
       // Their number of revisions is known only after a first replay.
@@ -364,7 +366,7 @@ class WindowFill {
           ReplaySegment(evidence(), writes.first(writes.size() - 1), lowest, Presume::kWritten)
               .writes.size() +
           1;
-      if (count > anchor.anchor - before.revision) continue;
+      if (count >= anchor.anchor || count > anchor.anchor - before.revision) continue;
       const auto segment =
           ReplaySegment(evidence(), writes, anchor.anchor - count, Presume::kNothing);
       if (segment.count < writes.size()) continue;

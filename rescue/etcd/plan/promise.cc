@@ -74,7 +74,7 @@ Status CheckPromisedKeys(const FileView& data, const Findings& result,
   std::uint64_t revision = promised.revision;
   for (const auto& source : promised.keys) {
     revision = std::max(revision, source->revision);
-    // An index has no room for the revisions after a very large bump.
+    // An index cannot hold the revisions after a very large bump.
     if (read.keys->revision <= kMaxIndexedRevision)
       RETURN_IF_ERROR(CheckSameKeys(*source, *read.keys, scale));
   }
