@@ -12,7 +12,7 @@ namespace {
 TEST_CASE("TheWizardOrdersBackupsByContentAndProposesOneThatLosesLess") {
   namespace fs = std::filesystem;
   const rescue::testing::TemporaryDirectory temporary;
-  const fs::path root = temporary.path();
+  const fs::path& root = temporary.path();
   // A directory stands in for the disk, and the link resolves "DISK:/PATH".
   const std::string disk = root / "disk";
   fs::create_directory(disk);

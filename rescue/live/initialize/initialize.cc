@@ -108,7 +108,7 @@ Result<std::optional<etcd::WayOut>> ChooseRepair(const Request& request, const V
       options.from.empty() || options.content.to_revision) {
     return std::nullopt;
   }
-  ASSIGN_OR_RETURN(const etcd::WayOut best, FindBestWay(request, store, observer));
+  ASSIGN_OR_RETURN(etcd::WayOut best, FindBestWay(request, store, observer));
 
   // An intact database that has gone past the store is not replaced for the sake of another history.
   const bool keeps_enough =
