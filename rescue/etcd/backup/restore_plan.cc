@@ -340,11 +340,13 @@ Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* 
   etcd::Plan& plan = restore.plan;
   // An operator who names a revision, or whose member is intact, wants to go back.
   std::optional<etcd::Findings> joined;
-  if (NeedsBase(old) && !source.options.to_revision) {
+  if (NeedsBase(old)) {
     const BackendWithLog both(&data, [&] { return OpenPlainBase(source); });
     ASSIGN_OR_RETURN(joined, etcd::Inspect(both, QuickInspection(restore)));
     const bool is_wal_behind = CountEntriesBeyondWal(data, *old) > 0;
-    RETURN_IF_ERROR(CarryLog(both, *joined, source, is_wal_behind, restore));
+    if (!source.options.to_revision) {
+      RETURN_IF_ERROR(CarryLog(both, *joined, source, is_wal_behind, restore));
+    }
   }
   if (restore.carries_log) {
     ExplainEntriesBeyondWal(data, *old, restore);

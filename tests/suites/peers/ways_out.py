@@ -19,8 +19,8 @@ from wal_or_deltas import History
 STATES = ("intact", "corrupt", "short", "outdated", "missing")
 WAL_BYTES = 1 << 17
 PUT, DELETE, HEADER = 4, 5, 100  # fields of a request
-# A restore has once dropped the deltas in the first one, and initialize has ignored the repair in the second.
-ALWAYS = [("corrupt", "corrupt", "intact"), ("intact", "corrupt", "outdated")]
+# In these, it is easy to drop the deltas, to overlook a repair, and to take a truncated database for an old one.
+ALWAYS = [("corrupt", "corrupt", "intact"), ("intact", "corrupt", "outdated"), ("short", "intact", "intact")]
 
 
 def read_member(data):
