@@ -111,8 +111,7 @@ Error RefuseLoss(const Loss& loss, Steps to_keep) {
   if (loss.follows_restore()) {
     error.hint =
         "the cluster seems to have been restored from a backup. To complete the restore, run this "
-        "command "
-        "in a terminal without --yes, or add --accept-loss (the old data is kept)";
+        "command in a terminal without --yes, or add --accept-loss (the old data is kept)";
   }
   if (!loss.is_better_copy()) return error;
   error.hint =

@@ -95,7 +95,7 @@ def only_copy(bench, version):
         plan = member.check_refused("would-lose-writes")["rejoin"]["plan"]
         check(plan["lost_keys"] == ["/first/%d" % n for n in range(28, -1, -1)], str(plan))
         said = member.rejoin("--dry-run", "--accept-loss").said
-        check("override etcd-rescue" in said and "next etcd-rescue" not in said, said)
+        check("override etcd-rescue rejoin" in said and "next etcd-rescue diagnose" in said, said)
         corrupt(cluster, member)
         check(member.check_refused("would-lose-writes")["rejoin"]["plan"]["lost_key_count"] == 29,
               "the WAL is not compared")
