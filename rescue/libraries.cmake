@@ -4,7 +4,7 @@
 # sanitizers. That pays only for the libraries that loop over every page, key or WAL entry. The
 # presets give all others a lower level.
 set(RESCUE_COLD_OPTIMIZATION "" CACHE STRING "optimization flag for the libraries whose speed does not matter")
-set(hot_libraries base edit bolt raftlog kubernetes mvcc inspect compare plan backup)
+set(hot_libraries base edit bolt raftlog kubernetes mvcc reconstruct inspect compare plan backup)
 # The unit tests of this one have too little data to repay it.
 if(NOT RESCUE_SANITIZE)
   list(APPEND hot_libraries undelete)
@@ -19,7 +19,7 @@ endif()
 # or all be cold, and a program that links one of them links them all.
 set(batches batch_formats batch_plans batch_knowledge batch_agent batch_network batch_toolbox)
 set(batch_formats base edit bolt raftlog kubernetes mvcc)
-set(batch_plans inspect compare plan backup)
+set(batch_plans reconstruct inspect compare plan backup)
 set(batch_knowledge secret disk node causes procedures)
 set(batch_agent report datadir observe session unattended rpc tui shared agent)
 set(batch_network network store_reader)
@@ -28,13 +28,13 @@ set(batch_toolbox cluster local rejoin check initialize toolbox)
 # With RESCUE_BATCH the unit tests are three programs. Libraries that share a namespace or the name
 # of a test file belong in different ones. All that are not listed here go into the third.
 set(test_batch_1 base edit raftlog kubernetes mvcc node secret disk network store store_reader)
-set(test_batch_2 inspect compare backup causes procedures report decisions datadir cluster local rejoin
+set(test_batch_2 reconstruct inspect compare backup causes procedures report decisions datadir cluster local rejoin
                  undelete unattended initialize)
 
 # These check a decision or a repair on every case of a model, which takes minutes under sanitizers.
 # CI runs a sample of them under sanitizers, and all of it with the libraries as they are shipped.
 set(model_checks backup/restore_builder_test bolt/transaction_model_test causes/worlds_test edit/crash_test
-                 edit/overlay_test compare/forks_test inspect/reconstruct_test inspect/recovery_test
+                 edit/overlay_test compare/forks_test reconstruct/reconstruct_test inspect/recovery_test
                  plan/read_error_test plan/revision_bump_test session/cases_test session/interrupted_apply_test
                  session/page_size_test session/storage_test)
 set(model_check_helpers session/survivor_damage_test)

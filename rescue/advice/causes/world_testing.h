@@ -3,7 +3,7 @@
 
 #include "rescue/advice/causes/diagnosis.h"
 #include "rescue/etcd/compare/key_index_builder.h"
-#include "rescue/etcd/inspect/bump.h"
+#include "rescue/etcd/mvcc/bump.h"
 
 namespace rescue::causes::model {
 

@@ -76,7 +76,7 @@ Status ExplainLossByWal(const FileView& data, const etcd::Findings& old,
   }
 
   // A restore restarts the indexes, so the WAL does not match even the backup that was restored.
-  if (etcd::BeganWithARestore(*old.log) && !restore.is_other_past &&
+  if (raftlog::BeganWithARestore(*old.log) && !restore.is_other_past &&
       (!has_database || etcd::LogIsForeign(joined))) {
     plan.loss.unknown = true;
     plan.lost.push_back(
@@ -169,7 +169,7 @@ Result<std::optional<etcd::Parting>> CompareWithBackup(const FileView& data,
     member.keys = etcd::ReadKeys(files, old);
     // Without a database, only a WAL that began with an empty cluster has all keys.
     if (!HasOwnDatabase(&old) && (!member.keys || member.keys->revision <= 1 || !old.log ||
-                                  etcd::BeganWithARestore(*old.log)))
+                                  raftlog::BeganWithARestore(*old.log)))
       return std::nullopt;
     Moment backup = source.moment;
     backup.revision = source.reached();

@@ -6,7 +6,7 @@
 
 #include "rescue/etcd/compare/branch_testing.h"
 #include "rescue/etcd/compare/parting.h"
-#include "rescue/etcd/inspect/bump.h"
+#include "rescue/etcd/mvcc/bump.h"
 #include "rescue/etcd/plan/keys_json.h"
 #include "tests/support/sample.h"
 

@@ -2,7 +2,7 @@
 
 #include "rescue/common/base/checksum.h"
 #include "rescue/common/edit/overlay.h"
-#include "rescue/etcd/inspect/bump.h"
+#include "rescue/etcd/mvcc/bump.h"
 #include "rescue/etcd/mvcc/key_record.h"
 
 namespace rescue::etcd {

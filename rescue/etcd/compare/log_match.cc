@@ -1,6 +1,6 @@
 #include "rescue/etcd/compare/log_match.h"
 
-#include "rescue/etcd/inspect/bump.h"
+#include "rescue/etcd/mvcc/bump.h"
 
 namespace rescue::etcd {
 namespace {

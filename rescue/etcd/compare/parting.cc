@@ -2,7 +2,7 @@
 
 #include "rescue/etcd/compare/copy_scale.h"
 #include "rescue/etcd/compare/log_match.h"
-#include "rescue/etcd/inspect/bump.h"
+#include "rescue/etcd/mvcc/bump.h"
 
 namespace rescue::etcd {
 namespace {

@@ -4,7 +4,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "rescue/etcd/compare/compare_members.h"
-#include "rescue/etcd/inspect/bump.h"
+#include "rescue/etcd/mvcc/bump.h"
 
 namespace rescue::etcd {
 namespace {

@@ -2,9 +2,9 @@
 
 #include "rescue/common/edit/overlay.h"
 #include "rescue/etcd/compare/key_index_builder.h"
-#include "rescue/etcd/inspect/key_history.h"
 #include "rescue/etcd/mvcc/online_sweep.h"
 #include "rescue/etcd/mvcc/wal_interpreter.h"
+#include "rescue/etcd/reconstruct/key_history.h"
 
 namespace rescue::etcd {
 namespace {

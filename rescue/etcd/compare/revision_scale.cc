@@ -2,7 +2,7 @@
 
 #include <ranges>
 
-#include "rescue/etcd/inspect/bump.h"
+#include "rescue/etcd/mvcc/bump.h"
 
 namespace rescue::etcd {
 

@@ -1,1 +1,1 @@
-rescue_library(inspect DEPENDS lib_mvcc lib_edit TEST_DEPENDS lib_plan)
+rescue_library(inspect DEPENDS lib_reconstruct TEST_DEPENDS lib_plan)

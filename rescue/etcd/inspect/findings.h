@@ -4,7 +4,6 @@
 #include "rescue/common/base/base.h"
 #include "rescue/common/edit/edit.h"
 #include "rescue/etcd/bolt/check.h"
-#include "rescue/etcd/inspect/affected_keys.h"
 #include "rescue/etcd/inspect/conf_change.h"
 #include "rescue/etcd/inspect/data_version.h"
 #include "rescue/etcd/inspect/full_replay.h"
@@ -13,6 +12,7 @@
 #include "rescue/etcd/mvcc/backend.h"
 #include "rescue/etcd/raftlog/log.h"
 #include "rescue/etcd/raftlog/snap.h"
+#include "rescue/etcd/reconstruct/affected_keys.h"
 
 namespace rescue::etcd {
 
@@ -39,22 +39,6 @@ struct LogTail {
   std::uint64_t WritesAfter(std::uint64_t index) const {
     return static_cast<std::uint64_t>(write_indexes.end() -
                                       std::ranges::upper_bound(write_indexes, index));
-  }
-};
-
-// What a recovered database lacks, measured on the result.
-struct DatabaseLoss {
-  AffectedKeys keys;
-  std::uint64_t writes = 0;  // that are certainly lost
-  // Writes may be missing that no evidence names, so there is no upper bound.
-  bool has_gaps = false;
-  std::vector<std::pair<std::uint64_t, std::uint64_t>> gaps;  // their first and last revisions
-  bool risks_values = false;        // The damage is of a kind that can hide in an unverified value.
-  std::vector<std::string> doubts;  // about anything but keys, one sentence each
-
-  bool none() const {
-    const std::uint64_t harmless = risks_values ? 0 : keys.Count(Harm::kUnverified);
-    return !has_gaps && doubts.empty() && keys.names.size() == harmless;
   }
 };
 

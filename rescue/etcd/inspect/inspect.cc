@@ -4,7 +4,6 @@
 #include "rescue/common/base/watched_view.h"
 #include "rescue/common/edit/overlay.h"
 #include "rescue/etcd/bolt/meta.h"
-#include "rescue/etcd/inspect/bump.h"
 #include "rescue/etcd/inspect/destroyed_values.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/inspect/identity.h"
@@ -13,6 +12,7 @@
 #include "rescue/etcd/inspect/lease_renewal.h"
 #include "rescue/etcd/inspect/read_progress.h"
 #include "rescue/etcd/inspect/recovery.h"
+#include "rescue/etcd/mvcc/bump.h"
 #include "rescue/etcd/mvcc/record_check.h"
 
 namespace rescue::etcd {

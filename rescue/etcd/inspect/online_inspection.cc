@@ -1,7 +1,7 @@
 #include "rescue/etcd/inspect/online_inspection.h"
 
-#include "rescue/etcd/inspect/bump.h"
 #include "rescue/etcd/inspect/overflow_check.h"
+#include "rescue/etcd/mvcc/bump.h"
 #include "rescue/etcd/mvcc/online_check.h"
 #include "rescue/etcd/mvcc/stable_read.h"
 

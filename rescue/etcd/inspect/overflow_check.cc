@@ -1,7 +1,7 @@
 #include "rescue/etcd/inspect/overflow_check.h"
 
-#include "rescue/etcd/inspect/bump.h"
 #include "rescue/etcd/kubernetes/object.h"
+#include "rescue/etcd/mvcc/bump.h"
 #include "rescue/etcd/mvcc/page_scan.h"
 #include "rescue/etcd/mvcc/replay.h"
 

@@ -2,13 +2,14 @@
 
 #include "rescue/common/edit/overlay.h"
 #include "rescue/etcd/bolt/meta.h"
-#include "rescue/etcd/inspect/bump.h"
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/etcd/inspect/overflow_check.h"
-#include "rescue/etcd/inspect/reconstruct.h"
+#include "rescue/etcd/inspect/startup_simulator.h"
 #include "rescue/etcd/inspect/tail_revisions.h"
+#include "rescue/etcd/mvcc/bump.h"
 #include "rescue/etcd/mvcc/commit_diff.h"
 #include "rescue/etcd/mvcc/wal_interpreter.h"
+#include "rescue/etcd/reconstruct/reconstruct.h"
 
 namespace rescue::etcd {
 namespace {
@@ -52,6 +53,31 @@ Result<bool> MayRejectOnReplay(const FileView& data, const Findings& findings,
     admission.Follow(*request);
   }
   return false;
+}
+
+std::optional<LoggedMembers> ReplayWithoutDatabase(Findings findings, std::uint64_t index) {
+  findings.backend = Backend();
+  findings.backend->consistent_index = index;
+  if (findings.log) findings.log->end.kind = raftlog::LogEndKind::kClean;
+  const auto state = Replay(findings, BootRule::kStoreV2, index);
+  if (!state) return std::nullopt;
+  return LoggedMembers{state->store.members, state->store.removed, state->voters, state->learners};
+}
+
+DamagedMember AsDamagedMember(const FileView& data, const Findings& findings) {
+  return {.data = data,
+          .backend_path = findings.backend_path,
+          .backend = findings.backend,
+          .unreadable_pages = findings.check ? std::span(findings.check->unreadable_free)
+                                             : std::span<const bolt::PageRun>(),
+          .other_databases = findings.other_databases,
+          .log = findings.log,
+          .entries_after_end = findings.entries_after_end,
+          .wal_has_lost_writes = WalHasLostWrites(findings),
+          .is_wal_foreign = LogIsForeign(findings),
+          .cluster_version = findings.ClusterVersion(),
+          .minor_version = findings.MinorVersion(),
+          .members_at = std::bind_front(ReplayWithoutDatabase, std::cref(findings))};
 }
 
 class Recoverer {
@@ -201,7 +227,7 @@ class Recoverer {
     recovery.resumes_wal = true;
     ASSIGN_OR_RETURN(Findings resumed, inspect_(found_, {}, std::move(recovery)));
     if (!resumed.recovery.resumes_wal || !FindWrongContent(resumed).empty()) return std::nullopt;
-    ASSIGN_OR_RETURN(const auto scan, Reconstruct(data_, resumed));
+    ASSIGN_OR_RETURN(const auto scan, Reconstruct(AsDamagedMember(data_, resumed)));
     if (!scan || scan->may_have_diverged || scan->changes_keys || !scan->loss.gaps.empty()) {
       return std::nullopt;
     }
@@ -228,7 +254,7 @@ class Recoverer {
   }
 
   Result<std::optional<Findings>> TryReconstruction(bool is_suspect) {
-    ASSIGN_OR_RETURN(auto result, Reconstruct(data_, found_));
+    ASSIGN_OR_RETURN(auto result, Reconstruct(AsDamagedMember(data_, found_)));
     if (!result) return std::nullopt;
     if (!IsImprovement(*result, is_suspect)) {
       // The tree stays as it is, but the scan has shown which of its values cannot be trusted.

@@ -1,6 +1,6 @@
 #include "rescue/etcd/inspect/wal_check.h"
 
-#include "rescue/etcd/inspect/bump.h"
+#include "rescue/etcd/mvcc/bump.h"
 #include "rescue/etcd/mvcc/key_filter.h"
 
 namespace rescue::etcd {

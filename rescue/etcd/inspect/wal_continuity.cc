@@ -362,17 +362,6 @@ class HistoryComparison {
 
 }  // namespace
 
-bool BeganWithARestore(const raftlog::Log& log) {
-  std::uint64_t members = 0;
-  for (const auto& entry : log.entries) {
-    if (entry.term != 1 || entry.type != raftlog::EntryType::kConfChange) break;
-    members = entry.index;
-  }
-  return std::ranges::any_of(log.marks, [&](const raftlog::SnapshotMark& mark) {
-    return mark.index > 0 && mark.index <= members;
-  });
-}
-
 Result<HistoryVerdict> CompareHistory(const FileView& files, const raftlog::Log& log,
                                       const bolt::Database& backend, const Alignment& alignment) {
   return HistoryComparison(files, log, backend, alignment).Run();

@@ -37,10 +37,6 @@ struct HistoryVerdict {
   std::uint64_t newest_misfit = 0;  // The newest entry that `missing` or `unseen` counts.
 };
 
-// A new cluster writes its members first, at term 1. So does a restore, for which these entries
-// stand for a whole database: it says so by a snapshot record at the last of them.
-bool BeganWithARestore(const raftlog::Log& log);
-
 // Any log with any backend, a snapshot file's database among them; `files` is what the log was read
 // from. It says nothing about whether the log reaches back to the backend: see Log::CanReplayAfter.
 // Damaged pages are passed over. Fails only when something could not be read.

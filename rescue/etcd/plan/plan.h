@@ -7,9 +7,9 @@
 
 #include "rescue/common/base/base.h"
 #include "rescue/common/edit/edit.h"
-#include "rescue/etcd/inspect/bump.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/inspect/startup_simulator.h"
+#include "rescue/etcd/mvcc/bump.h"
 #include "rescue/etcd/mvcc/key_prefix.h"
 #include "rescue/etcd/plan/promise.h"
 

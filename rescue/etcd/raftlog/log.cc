@@ -104,4 +104,14 @@ Result<ByteView> EntryReader::ReadData(const EntryRef& ref) {
   return record->data.subspan(entry->data_offset, entry->data_size);
 }
 
+bool BeganWithARestore(const Log& log) {
+  std::uint64_t members = 0;
+  for (const auto& entry : log.entries) {
+    if (entry.term != 1 || entry.type != EntryType::kConfChange) break;
+    members = entry.index;
+  }
+  return std::ranges::any_of(
+      log.marks, [&](const SnapshotMark& mark) { return mark.index > 0 && mark.index <= members; });
+}
+
 }  // namespace rescue::raftlog

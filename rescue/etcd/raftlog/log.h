@@ -203,4 +203,8 @@ class EntryReader {
   std::unique_ptr<OpenSegment> open_;
 };
 
+// A new cluster writes its members first, at term 1. So does a restore, for which these entries
+// stand for a whole database: it says so by a snapshot record at the last of them.
+bool BeganWithARestore(const Log& log);
+
 }  // namespace rescue::raftlog

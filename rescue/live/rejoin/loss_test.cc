@@ -3,7 +3,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "rescue/etcd/compare/branch_testing.h"
-#include "rescue/etcd/inspect/bump.h"
+#include "rescue/etcd/mvcc/bump.h"
 
 namespace rescue::rejoin {
 namespace {

@@ -1,4 +1,4 @@
-// What the clock and earlier rescues on this node say about the next revision bump (etcd/inspect/bump.h).
+// What the clock and earlier rescues on this node say about the next revision bump (etcd/mvcc/bump.h).
 // Private to this library.
 #pragma once
 

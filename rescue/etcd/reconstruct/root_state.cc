@@ -1,7 +1,6 @@
-#include "rescue/etcd/inspect/root_state.h"
+#include "rescue/etcd/reconstruct/root_state.h"
 
 #include "rescue/common/base/proto.h"
-#include "rescue/etcd/inspect/startup_simulator.h"
 #include "rescue/etcd/mvcc/record_check.h"
 
 namespace rescue::etcd {
@@ -73,8 +72,8 @@ Bytes EncodeLease(std::uint64_t id, std::uint64_t seconds) {
 
 class RootRecovery {
  public:
-  RootRecovery(const Findings& findings, const StateTarget& target)
-      : findings_(findings), target_(target) {}
+  RootRecovery(const DamagedMember& member, const StateTarget& target)
+      : member_(member), target_(target) {}
 
   Result<RootState> Run(std::span<const RootPage> roots) {
     for (const GroupRow& row : kBucketGroups) {
@@ -101,15 +100,17 @@ class RootRecovery {
   bool IsUpToDate(BucketGroup group, const RootPage& root) const {
     const auto [low, high] = std::minmax(root.consistent_index, target_.consistent_index);
     if (low == high || group == BucketGroup::kSettings) return true;
-    if (target_.window_start == 0 || findings_.log->Find(low + 1) == nullptr ||
-        high > findings_.LastIndex()) {
+    if (target_.window_start == 0 || member_.log->Find(low + 1) == nullptr ||
+        high > member_.LastIndex()) {
       return false;
     }
     const auto is_between = [&](std::uint64_t index) { return low < index && index <= high; };
     if (group == BucketGroup::kMembers) {
-      return std::ranges::none_of(findings_.conf_changes, is_between, &ConfChangeAt::index);
+      return std::ranges::none_of(member_.log->entries, [&](const raftlog::EntryRef& entry) {
+        return entry.type != raftlog::EntryType::kNormal && is_between(entry.index);
+      });
     }
-    if (std::ranges::any_of(findings_.log->entries, [&](const raftlog::EntryRef& entry) {
+    if (std::ranges::any_of(member_.log->entries, [&](const raftlog::EntryRef& entry) {
           return entry.has_request() && is_between(entry.index) &&
                  entry.index < target_.window_start;
         })) {
@@ -157,13 +158,12 @@ class RootRecovery {
   void SetSettings(bool has_root) {
     BucketRecords& meta = state_.buckets["meta"];
     meta["consistent_index"] = EncodeNumber(target_.consistent_index);
-    const unsigned version = findings_.MinorVersion();
-    const auto* const entry =
-        findings_.log ? findings_.log->Find(target_.consistent_index) : nullptr;
+    const unsigned version = member_.minor_version;
+    const auto* const entry = member_.log ? member_.log->Find(target_.consistent_index) : nullptr;
     if (entry != nullptr && (has_root ? meta.contains("term") : version >= 3005)) {
       meta["term"] = EncodeNumber(entry->term);
-    } else if (!has_root && version >= 3005 && findings_.log) {
-      meta["term"] = EncodeNumber(findings_.log->last_term());
+    } else if (!has_root && version >= 3005 && member_.log) {
+      meta["term"] = EncodeNumber(member_.log->last_term());
     }
     const auto set_revision = [&](const std::string& key, std::uint64_t main) {
       const auto revision = EncodeRevision({main, 0});
@@ -172,7 +172,7 @@ class RootRecovery {
     };
     set_revision("scheduledCompactRev", target_.scheduled);
     set_revision("finishedCompactRev", target_.is_compaction_finished ? target_.compacted : 0);
-    const std::string cluster_version = findings_.ClusterVersion();
+    const std::string& cluster_version = member_.cluster_version;
     if (has_root || cluster_version.empty()) return;
     state_.buckets["cluster"]["clusterVersion"] = ToBytes(AsBytes(cluster_version));
     if (version >= 3006) {
@@ -191,8 +191,8 @@ class RootRecovery {
       leases.erase(std::string(AsText(EncodeNumber(id))));
     };
     const std::uint64_t stored = root != nullptr ? root->consistent_index : 0;
-    const bool may_reject = findings_.backend && (findings_.backend->users.are_in_force ||
-                                                  !findings_.backend->alarms.empty());
+    const bool may_reject = member_.backend && (member_.backend->users.are_in_force ||
+                                                !member_.backend->alarms.empty());
     const bool trusts_wal = !may_reject && std::ranges::none_of(target_.window, ChangesRules);
     // Undo what the root page has beyond the target, newest first.
     for (const WalRequest& it : target_.window) {
@@ -226,23 +226,19 @@ class RootRecovery {
 
   // The .snap file and the WAL have the membership without the database.
   void SetMembers(bool has_members) {
-    const std::uint64_t index = std::min(target_.consistent_index, findings_.LastIndex());
+    const std::uint64_t index = std::min(target_.consistent_index, member_.LastIndex());
     if (has_members && index < target_.consistent_index) return;
-    Findings without_database = findings_;
-    without_database.backend = Backend();
-    without_database.backend->consistent_index = index;
-    if (without_database.log) without_database.log->end.kind = raftlog::LogEndKind::kClean;
-    const auto replayed = Replay(without_database, BootRule::kStoreV2, index);
+    const auto replayed = member_.members_at(index);
     if (!replayed) {
       state_.doubts.emplace_back("The member list may be missing or outdated");
       return;
     }
     BucketRecords& members = state_.buckets["members"] = {};
-    for (const auto& [id, member] : replayed->store.members) {
+    for (const auto& [id, member] : replayed->members) {
       members[raftlog::FormatMemberId(id)] = ToBytes(AsBytes(raftlog::WriteMemberJson(member)));
     }
     BucketRecords& removed = state_.buckets["members_removed"] = {};
-    for (const std::uint64_t id : replayed->store.removed) {
+    for (const std::uint64_t id : replayed->removed) {
       removed[raftlog::FormatMemberId(id)] = ToBytes(AsBytes("removed"));
     }
     BucketRecords& meta = state_.buckets["meta"];
@@ -255,7 +251,7 @@ class RootRecovery {
                                                     fmt::join(replayed->voters, ","), learners)));
   }
 
-  const Findings& findings_;
+  const DamagedMember& member_;
   const StateTarget& target_;
   RootState state_;
 };
@@ -303,9 +299,9 @@ Result<std::set<std::uint64_t>> ReadLeaseIds(const RootPage& root) {
   return ids;
 }
 
-Result<RootState> RecoverRootState(std::span<const RootPage> roots, const Findings& findings,
+Result<RootState> RecoverRootState(std::span<const RootPage> roots, const DamagedMember& member,
                                    const StateTarget& target) {
-  return RootRecovery(findings, target).Run(roots);
+  return RootRecovery(member, target).Run(roots);
 }
 
 }  // namespace rescue::etcd

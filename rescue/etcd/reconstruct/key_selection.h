@@ -2,7 +2,7 @@
 #pragma once
 
 #include "rescue/etcd/bolt/new_root.h"
-#include "rescue/etcd/inspect/wal_fill.h"
+#include "rescue/etcd/reconstruct/wal_fill.h"
 
 namespace rescue::etcd {
 

@@ -7,10 +7,10 @@
 // keys are lost, etcd's replay would fail on them, so the result then includes these entries, too.
 #pragma once
 
-#include "rescue/etcd/inspect/affected_keys.h"
 #include "rescue/etcd/mvcc/admission.h"
-#include "rescue/etcd/mvcc/key_merge.h"
 #include "rescue/etcd/mvcc/wal_window.h"
+#include "rescue/etcd/reconstruct/affected_keys.h"
+#include "rescue/etcd/reconstruct/key_merge.h"
 
 namespace rescue::etcd {
 

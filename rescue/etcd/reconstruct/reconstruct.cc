@@ -1,11 +1,10 @@
-#include "rescue/etcd/inspect/reconstruct.h"
+#include "rescue/etcd/reconstruct/reconstruct.h"
 
 #include "rescue/etcd/bolt/meta.h"
-#include "rescue/etcd/inspect/bump.h"
-#include "rescue/etcd/inspect/identity.h"
-#include "rescue/etcd/inspect/key_selection.h"
-#include "rescue/etcd/inspect/root_state.h"
+#include "rescue/etcd/mvcc/bump.h"
 #include "rescue/etcd/mvcc/wal_interpreter.h"
+#include "rescue/etcd/reconstruct/key_selection.h"
+#include "rescue/etcd/reconstruct/root_state.h"
 
 namespace rescue::etcd {
 namespace {
@@ -40,8 +39,7 @@ std::uint64_t FindCurrentKeyRoot(const ScannedFile& file) {
 
 class Reconstructor {
  public:
-  Reconstructor(const FileView& data, const Findings& findings)
-      : data_(data), findings_(findings) {}
+  explicit Reconstructor(const DamagedMember& member) : member_(member) {}
 
   Result<std::optional<Reconstruction>> Run() {
     RETURN_IF_ERROR(ScanFiles());
@@ -63,8 +61,8 @@ class Reconstructor {
                              fill.other_requests,
                              fill.first_entry_read,
                              &keys.leases};
-    ASSIGN_OR_RETURN(RootState state, RecoverRootState(roots_, findings_, target));
-    CompareWithFindings(fill, keys);
+    ASSIGN_OR_RETURN(RootState state, RecoverRootState(roots_, member_, target));
+    CompareWithDatabase(fill, keys);
     MeasureLoss(fill, keys, std::move(state.doubts));
     RETURN_IF_ERROR(PlanEdits(std::move(keys.tree), std::move(state.buckets)));
     return std::move(result_);
@@ -72,8 +70,8 @@ class Reconstructor {
 
  private:
   Status ScanFiles() {
-    std::vector<std::string> paths = {findings_.backend_path};
-    std::ranges::copy(findings_.other_databases | std::views::take(kMaxLeftovers),
+    std::vector<std::string> paths = {member_.backend_path};
+    std::ranges::copy(member_.other_databases | std::views::take(kMaxLeftovers),
                       std::back_inserter(paths));
     files_.reserve(paths.size());  // The root pages point to their files.
     for (const std::string& path : paths) RETURN_IF_ERROR(ScanFile(path));
@@ -83,11 +81,10 @@ class Reconstructor {
   Status ScanFile(const std::string& path) {
     const bool is_database = files_.empty();
     ScannedFile& file = files_.emplace_back();
-    ASSIGN_OR_RETURN(file.file, data_.Open(path));
+    ASSIGN_OR_RETURN(file.file, member_.data.Open(path));
     ASSIGN_OR_RETURN(file.meta, ReadOrGuessMeta(*file.file));
-    const auto unreadable = is_database && findings_.check
-                                ? std::span(findings_.check->unreadable_free)
-                                : std::span<const bolt::PageRun>();
+    const auto unreadable =
+        is_database ? member_.unreadable_pages : std::span<const bolt::PageRun>();
     ASSIGN_OR_RETURN(file.scan, ScanPages(*file.file, file.meta.page_size, unreadable));
     // The meta page may be older or newer than the file's length.
     const std::uint64_t pages = file.file->size() / file.meta.page_size;
@@ -109,15 +106,15 @@ class Reconstructor {
 
   // A restore resets the consistent index, and leaves root pages with higher ones in the file.
   bool IsOfFormerCluster(const RootPage& root) const {
-    return findings_.log && root.consistent_index > findings_.LastIndex() && !root.has_meta_page &&
-           BeganWithARestore(*findings_.log) && !WalHasLostWrites(findings_);
+    return member_.log && root.consistent_index > member_.LastIndex() && !root.has_meta_page &&
+           BeganWithARestore(*member_.log) && !member_.wal_has_lost_writes;
   }
 
   // If only the WAL is left and it is complete, the rebuild strategy lets etcd do the work.
   bool HasEvidence() const {
     const auto has_leaves = [](const ScannedFile& file) { return !file.scan.leaves.empty(); };
     if (std::ranges::any_of(files_, has_leaves) || !roots_.empty()) return true;
-    return findings_.log && (findings_.log->Find(1) == nullptr || WalHasLostWrites(findings_));
+    return member_.log && (member_.log->Find(1) == nullptr || member_.wal_has_lost_writes);
   }
 
   void ChooseRoots() {
@@ -131,8 +128,8 @@ class Reconstructor {
     const Backend backend = ReadSmallBuckets(root.database());
     commit_.rules = RulesOf(backend);
     lists_other_members_ =
-        findings_.log && !backend.members.empty() &&
-        !compat::Contains(backend.members, findings_.log->metadata.node_id, &raftlog::Member::id);
+        member_.log && !backend.members.empty() &&
+        !compat::Contains(backend.members, member_.log->metadata.node_id, &raftlog::Member::id);
     commit_.last_revision = root.last_revision;
     ASSIGN_OR_RETURN(commit_.leases, ReadLeaseIds(root));
     return {};
@@ -145,20 +142,19 @@ class Reconstructor {
     for (const RootPage& root : roots_) compacted_ = std::max(compacted_, root.keys.scheduled);
     if (skipped <= compacted_) return {};
     ASSIGN_OR_RETURN(const auto requested, FindCompactionOf(skipped));
-    const bool may_be_unrecorded = roots_.empty() || !findings_.log ||
-                                   WalHasLostWrites(findings_) ||
-                                   !findings_.log->CanReplayAfter(commit_.rules.index);
+    const bool may_be_unrecorded = roots_.empty() || !member_.log || member_.wal_has_lost_writes ||
+                                   !member_.log->CanReplayAfter(commit_.rules.index);
     compacted_ = requested.value_or(may_be_unrecorded ? skipped : compacted_);
     return {};
   }
 
   // Returns the first compaction in the WAL that includes the revision, and that etcd may have run.
   Result<std::optional<std::uint64_t>> FindCompactionOf(std::uint64_t revision) const {
-    if (!findings_.log) return std::nullopt;
+    if (!member_.log) return std::nullopt;
     ASSIGN_OR_RETURN(const Coverage coverage, MeasureCoverage(files_, revision));
     const KeyMerge pages(files_, revision);
     ASSIGN_OR_RETURN(const WalFill fill,
-                     FillFromWal({data_, *findings_.log, findings_.entries_after_end, pages,
+                     FillFromWal({member_.data, *member_.log, member_.entries_after_end, pages,
                                   coverage, commit_}));
     for (const WalCompaction& it : fill.compactions) {
       const bool may_have_run = it.is_accepted.is_yes() ||
@@ -180,25 +176,26 @@ class Reconstructor {
   }
 
   Result<WalFill> Fill(const KeyMerge& pages, const Coverage& coverage) {
-    if (!findings_.log) return FillWithoutWal(coverage, commit_);
-    ASSIGN_OR_RETURN(WalFill fill, FillFromWal({data_, *findings_.log, findings_.entries_after_end,
-                                                pages, coverage, commit_}));
+    if (!member_.log) return FillWithoutWal(coverage, commit_);
+    ASSIGN_OR_RETURN(WalFill fill,
+                     FillFromWal({member_.data, *member_.log, member_.entries_after_end, pages,
+                                  coverage, commit_}));
     const bool has_conflicts = fill.conflicts > kMaxHarmlessConflicts;
     const bool is_unconfirmed = fill.agreements == 0 && coverage.highest > 1;
-    result_.may_have_diverged = has_conflicts || (is_unconfirmed && LogIsForeign(findings_));
+    result_.may_have_diverged = has_conflicts || (is_unconfirmed && member_.is_wal_foreign);
     result_.uses_wal = has_conflicts ? fill.conflicts < fill.agreements / 4
                                      : !(is_unconfirmed && lists_other_members_);
     return result_.uses_wal ? std::move(fill) : FillWithoutWal(coverage, commit_);
   }
 
-  void CompareWithFindings(const WalFill& fill, const SelectedKeys& keys) {
-    const std::uint64_t latest = findings_.backend ? findings_.backend->latest.main : 0;
+  void CompareWithDatabase(const WalFill& fill, const SelectedKeys& keys) {
+    const std::uint64_t latest = member_.backend ? member_.backend->latest.main : 0;
     // etcd would write the newer revisions again, as far as its WAL reaches.
     const bool restores = keys.first_restored && (*keys.first_restored <= latest ||
-                                                  fill.consistent_index > findings_.LastIndex());
+                                                  fill.consistent_index > member_.LastIndex());
     result_.changes_keys = restores || keys.drops_linked;
     result_.changes_end =
-        fill.consistent_index != findings_.ConsistentIndex() || fill.last_revision != latest;
+        fill.consistent_index != member_.ConsistentIndex() || fill.last_revision != latest;
   }
 
   void MeasureLoss(const WalFill& fill, SelectedKeys& keys, std::vector<std::string> doubts) {
@@ -230,13 +227,12 @@ class Reconstructor {
       for (auto& [key, value] : records) tree.AddRecord(ToBytes(AsBytes(key)), std::move(value));
       trees[name] = tree.Finish();
     }
-    ASSIGN_OR_RETURN(result_.edits, bolt::PlanNewRoot(findings_.backend_path, files_.front().meta,
+    ASSIGN_OR_RETURN(result_.edits, bolt::PlanNewRoot(member_.backend_path, files_.front().meta,
                                                       std::move(trees)));
     return {};
   }
 
-  const FileView& data_;
-  const Findings& findings_;
+  const DamagedMember& member_;
   std::vector<ScannedFile> files_;  // the database first
   std::vector<RootPage> roots_;     // the most recent first
   LastCommit commit_;
@@ -247,8 +243,8 @@ class Reconstructor {
 
 }  // namespace
 
-Result<std::optional<Reconstruction>> Reconstruct(const FileView& data, const Findings& findings) {
-  auto result = Reconstructor(data, findings).Run();
+Result<std::optional<Reconstruction>> Reconstruct(const DamagedMember& member) {
+  auto result = Reconstructor(member).Run();
   if (!result && result.error().kind == ErrorKind::kDataDamaged) return std::nullopt;
   return result;
 }

@@ -1,4 +1,4 @@
-#include "rescue/etcd/inspect/bump.h"
+#include "rescue/etcd/mvcc/bump.h"
 
 #include <ranges>
 

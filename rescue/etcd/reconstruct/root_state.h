@@ -3,9 +3,9 @@
 // holds several versions.
 #pragma once
 
-#include "rescue/etcd/inspect/findings.h"
-#include "rescue/etcd/mvcc/leaf_coverage.h"
 #include "rescue/etcd/mvcc/wal_window.h"
+#include "rescue/etcd/reconstruct/damaged_member.h"
+#include "rescue/etcd/reconstruct/leaf_coverage.h"
 
 namespace rescue::etcd {
 
@@ -48,7 +48,7 @@ struct StateTarget {
 
 // Takes each bucket from the first of `roots` that has it intact and up to date. Leases and members
 // follow from the WAL where no root page has them.
-Result<RootState> RecoverRootState(std::span<const RootPage> roots, const Findings& findings,
+Result<RootState> RecoverRootState(std::span<const RootPage> roots, const DamagedMember& member,
                                    const StateTarget& target);
 
 }  // namespace rescue::etcd

@@ -1,4 +1,4 @@
-#include "rescue/etcd/mvcc/leaf_coverage.h"
+#include "rescue/etcd/reconstruct/leaf_coverage.h"
 
 #include <ranges>
 

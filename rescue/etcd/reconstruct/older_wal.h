@@ -5,8 +5,8 @@
 // all of them: after a purge, deletions of unknown keys leave revisions and sub revisions open.
 #pragma once
 
-#include "rescue/etcd/inspect/segment_replay.h"
-#include "rescue/etcd/inspect/wal_fill.h"
+#include "rescue/etcd/reconstruct/segment_replay.h"
+#include "rescue/etcd/reconstruct/wal_fill.h"
 
 namespace rescue::etcd {
 

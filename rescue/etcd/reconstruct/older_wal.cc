@@ -1,4 +1,4 @@
-#include "rescue/etcd/inspect/older_wal.h"
+#include "rescue/etcd/reconstruct/older_wal.h"
 
 namespace rescue::etcd {
 namespace {

@@ -3,8 +3,8 @@
 // leaf again only if that has none, or if copies differ.
 #pragma once
 
-#include "rescue/etcd/mvcc/leaf_coverage.h"
 #include "rescue/etcd/mvcc/replay.h"
+#include "rescue/etcd/reconstruct/leaf_coverage.h"
 
 namespace rescue::etcd {
 

@@ -1,4 +1,4 @@
-#include "rescue/etcd/mvcc/key_merge.h"
+#include "rescue/etcd/reconstruct/key_merge.h"
 
 #include "rescue/common/base/activity.h"
 #include "rescue/etcd/kubernetes/object.h"

@@ -1,4 +1,4 @@
-#include "rescue/etcd/mvcc/key_merge.h"
+#include "rescue/etcd/reconstruct/key_merge.h"
 
 #include <catch2/catch_test_macros.hpp>
 

@@ -6,9 +6,9 @@
 #pragma once
 
 #include "rescue/common/base/fact.h"
-#include "rescue/etcd/inspect/key_history.h"
 #include "rescue/etcd/mvcc/alignment.h"
 #include "rescue/etcd/mvcc/revision_set.h"
+#include "rescue/etcd/reconstruct/key_history.h"
 
 namespace rescue::etcd {
 

@@ -1,4 +1,4 @@
-#include "rescue/etcd/inspect/key_history.h"
+#include "rescue/etcd/reconstruct/key_history.h"
 
 #include "rescue/etcd/mvcc/key_filter.h"
 

@@ -46,4 +46,20 @@ struct AffectedKeys {
   std::uint64_t CountCertain() const { return Count(Harm::kLost) + Count(Harm::kCorrupt); }
 };
 
+// What a recovered database lacks, measured on the result.
+struct DatabaseLoss {
+  AffectedKeys keys;
+  std::uint64_t writes = 0;  // that are certainly lost
+  // Writes may be missing that no evidence names, so there is no upper bound.
+  bool has_gaps = false;
+  std::vector<std::pair<std::uint64_t, std::uint64_t>> gaps;  // their first and last revisions
+  bool risks_values = false;        // The damage is of a kind that can hide in an unverified value.
+  std::vector<std::string> doubts;  // about anything but keys, one sentence each
+
+  bool none() const {
+    const std::uint64_t harmless = risks_values ? 0 : keys.Count(Harm::kUnverified);
+    return !has_gaps && doubts.empty() && keys.names.size() == harmless;
+  }
+};
+
 }  // namespace rescue::etcd

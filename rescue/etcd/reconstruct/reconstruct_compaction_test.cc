@@ -5,9 +5,9 @@
 #include "rescue/common/edit/overlay.h"
 #include "rescue/etcd/bolt/transaction.h"
 #include "rescue/etcd/inspect/diagnosis.h"
-#include "rescue/etcd/inspect/reconstruct.h"
 #include "rescue/etcd/mvcc/history_testing.h"
 #include "rescue/etcd/raftlog/continuation.h"
+#include "rescue/etcd/reconstruct/reconstruct.h"
 #include "tests/support/memory_file_system.h"
 
 namespace rescue::etcd::reconstruct_compaction_test {

@@ -1,4 +1,4 @@
-#include "rescue/etcd/inspect/bump.h"
+#include "rescue/etcd/mvcc/bump.h"
 
 #include <catch2/catch_test_macros.hpp>
 #include <limits>

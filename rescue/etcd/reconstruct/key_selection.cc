@@ -1,4 +1,4 @@
-#include "rescue/etcd/inspect/key_selection.h"
+#include "rescue/etcd/reconstruct/key_selection.h"
 
 #include <unordered_map>
 

@@ -1,4 +1,4 @@
-#include "rescue/etcd/inspect/segment_replay.h"
+#include "rescue/etcd/reconstruct/segment_replay.h"
 
 #include <unordered_map>
 

@@ -1,5 +1,5 @@
 // Every leaf of a real backend loses each of its sectors in turn.
-#include "rescue/etcd/inspect/reconstruct.h"
+#include "rescue/etcd/reconstruct/reconstruct.h"
 
 #include <catch2/catch_test_macros.hpp>
 #include <fstream>

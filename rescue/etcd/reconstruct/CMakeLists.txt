@@ -1,0 +1,1 @@
+rescue_library(reconstruct DEPENDS lib_mvcc lib_edit TEST_DEPENDS lib_plan)

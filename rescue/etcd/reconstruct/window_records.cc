@@ -1,0 +1,113 @@
+// Turns explained writes into records, and unexplained ones into doubts.
+#include "rescue/common/base/proto.h"
+#include "rescue/etcd/reconstruct/older_wal.h"
+#include "rescue/etcd/reconstruct/window_fill.h"
+
+namespace rescue::etcd {
+namespace {
+
+// mvccpb.KeyValue, as etcd encodes it.
+SuppliedRecord EncodeRecord(const Revision& revision, const WrittenRecord& record, bool is_exact) {
+  std::string encoded;
+  ProtoWriter writer(encoded);
+  writer.add_bytes(1, record.key.data(), record.key.size());
+  if (!record.deletes()) {
+    writer.add_uint64(2, record.state.created);
+    writer.add_uint64(3, record.state.modified);
+    writer.add_uint64(4, record.state.version);
+    if (!record.value->empty()) writer.add_bytes(5, ProtoView(*record.value));
+    if (record.state.lease != 0) writer.add_uint64(6, record.state.lease);
+  }
+  const auto key = EncodeRevision(revision);
+  return {ToBytes(ByteView(key).first(record.deletes() ? kTombstoneSize : kRevisionSize)),
+          EncodedBytes(encoded), is_exact};
+}
+
+}  // namespace
+
+void WindowFill::SupplyMissingWrites() {
+  MissingWrites missing = FindMissingWrites(writes_, *history_, sources_.pages.compacted());
+  for (const auto& [main, record] : missing.writes) {
+    const RevisionRecords* const held = evidence().Find(main);
+    Revision revision{main, 0};
+    if (held != nullptr) revision.sub = held->records.back().revision.sub + 1;
+    const auto after = fill_.records.lower_bound({main + 1, 0});
+    if (after != fill_.records.begin() && std::prev(after)->first.main == main) {
+      revision.sub = std::max(revision.sub, std::prev(after)->first.sub + 1);
+    }
+    fill_.records[revision] = EncodeRecord(revision, record, /*is_exact=*/false);
+  }
+  std::ranges::move(missing.doubts, std::back_inserter(fill_.doubts));
+}
+
+void WindowFill::NoteLostRevisions() {
+  for (const PendingWrite& write : writes_) {
+    const auto guard = FindGuard(write.request());
+    if (guard && fill_.holes.Contains(guard->revision)) {
+      fill_.doubts.push_back({std::string(guard->key), guard->revision, Harm::kLost});
+    }
+  }
+}
+
+void WindowFill::NoteUnexplained(std::span<const PendingWrite> writes, std::uint64_t before) {
+  for (const PendingWrite& write : writes) {
+    if (write.is_matched || write.is_admitted.is_no() || !CanSucceed(write.request())) continue;
+    ForEachWrite(write.request(), [&](const Operation& it) {
+      if (it.range_end.empty()) fill_.doubts.push_back({std::string(it.key), before});
+    });
+  }
+}
+
+// Takes over the writes of a segment that begins at the current position.
+void WindowFill::Accept(const ReplayedSegment& segment) {
+  for (const ReplayedWrite& write : segment.writes) {
+    if (!write.is_open) Supply(write);
+    if (!write.is_presumed) timeline_.AddWrite(write.write->index(), write.revision);
+  }
+  if (segment.count == 0) return;
+  const PendingWrite& last = writes_[position_->next + segment.count - 1];
+  position_ = {position_->next + segment.count, last.index(), last.run_end, segment.revision};
+}
+
+void WindowFill::Supply(const ReplayedWrite& write) {
+  std::vector<bool> is_on_pages(write.records.size());
+  if (const RevisionRecords* const held = evidence().Find(write.revision)) {
+    for (const HeldRecord& record : held->records) {
+      const std::uint64_t sub = record.revision.sub;
+      if (sub < write.records.size() && write.records[sub].key == record.key &&
+          write.records[sub].state.value == record.state.value &&
+          write.records[sub].state.lease == record.state.lease) {
+        is_on_pages[sub] = true;
+        continue;
+      }
+      fill_.records[record.revision] = {};
+      history_->Remove(record.key, write.revision);
+    }
+    if (!NamesKeyOf(write.write->request(), *held) && !IsWrittenElsewhere(*held)) ++fill_.conflicts;
+  }
+  for (std::size_t sub = 0; sub < write.records.size(); ++sub) {
+    const WrittenRecord& record = write.records[sub];
+    history_->Add(record.key, {write.revision, record.state, record.is_exact});
+    if (is_on_pages[sub]) continue;
+    if (!record.deletes() && !record.value) {
+      fill_.doubts.push_back({record.key, write.revision, Harm::kLost});
+      continue;
+    }
+    const Revision revision{write.revision, sub};
+    fill_.records[revision] = EncodeRecord(revision, record, record.is_exact && !write.is_presumed);
+  }
+  fill_.explained.Add(write.revision, write.revision);
+  fill_.verified.Add(write.revision, write.revision);
+  fill_.holes.Remove(write.revision, write.revision);
+}
+
+// If etcd has started from a stale tree, it has applied requests under wrong revisions.
+bool WindowFill::IsWrittenElsewhere(const RevisionRecords& revision) {
+  constexpr std::uint64_t kMaxSearches = 10'000;
+  if (revision.writer) return true;
+  return ++searches_ <= kMaxSearches && std::ranges::any_of(writes_, [&](const PendingWrite& it) {
+    return NamedWrites(it.request()).MayLeaveAll(revision.records);
+  });
+}
+
+}  // namespace rescue::etcd
