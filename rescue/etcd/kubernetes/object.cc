@@ -7,71 +7,12 @@
 #include "rescue/common/base/text_encoding.h"
 #include "rescue/etcd/kubernetes/fields.h"
 #include "rescue/etcd/kubernetes/key.h"
+#include "rescue/etcd/kubernetes/types.h"
 
 namespace rescue::kubernetes {
 namespace {
 
 using nlohmann::json;
-
-constexpr std::string_view kTypes =
-#include "rescue/etcd/kubernetes/types.inc"
-    ;
-// The status fields that rules.cc reads, in the format of types.inc. Other status fields are skipped.
-constexpr std::string_view kStatusTypes = R"(
-status:Condition 1type:s 2status:s 6message:s
-status:batch/v1.Job 1conditions[status:Condition
-status:v1.Namespace 1phase:s 2conditions[status:Condition
-status:v1.PersistentVolume 1phase:s
-status:v1.Pod 1phase:s
-)";
-constexpr std::string_view kStatusPrefix = "status:";
-constexpr std::string_view kCborMagic = "\xd9\xd9\xf7";
-constexpr std::string_view kMagic("k8s\0", 4);
-constexpr std::string_view kMessage = "Kubernetes object";
-constexpr int kDeepestMessage = 40;
-constexpr std::size_t kDeepestSchema = 1000;  // of a custom resource's definition
-
-struct FieldType {
-  std::string_view name = {};  // "": inlined
-  char kind = ':';
-  std::string_view type = {};
-  bool keeps_zero = false;
-};
-
-// What follows the message's name in its line; nothing for one that the table lacks.
-std::optional<std::string_view> FieldsOf(std::string_view message) {
-  static const auto kLines = [] {
-    std::unordered_map<std::string_view, std::string_view> lines;
-    for (const std::string_view table : {kTypes, kStatusTypes}) {
-      for (std::string_view rest = table.substr(1); !rest.empty();) {
-        const std::string_view line = rest.substr(0, rest.find('\n'));
-        rest.remove_prefix(line.size() + 1);
-        const std::size_t end = std::min(line.find(' '), line.size());
-        lines.emplace(line.substr(0, end), line.substr(end));
-      }
-    }
-    return lines;
-  }();
-  const auto found = kLines.find(message);
-  return found == kLines.end() ? std::nullopt : std::optional(found->second);
-}
-
-std::optional<FieldType> FindFieldType(std::string_view fields, std::uint32_t number) {
-  const std::string wanted = fmt::format(" {}", number);
-  std::size_t at = fields.find(wanted);
-  while (at != std::string_view::npos &&
-         std::string_view("0123456789").contains(fields[at + wanted.size()])) {
-    at = fields.find(wanted, at + 1);
-  }
-  if (at == std::string_view::npos) return std::nullopt;
-  std::string_view word = fields.substr(at + wanted.size());
-  word = word.substr(0, word.find(' '));
-  const std::size_t kind = word.find_first_of(":[{");
-  FieldType field{word.substr(0, kind), word[kind], word.substr(kind + 1)};
-  field.keeps_zero = field.type.ends_with('!');
-  if (field.keeps_zero) field.type.remove_suffix(1);
-  return field;
-}
 
 bool IsZero(const json& value) {
   // JSON's empty() is false for every text. NOLINTNEXTLINE(readability-container-size-empty)
@@ -263,16 +204,6 @@ bool FitsVersion(json object, std::string_view api_version) {
   return FitsType(object, type);
 }
 
-bool IsCorrupt(ByteView stored) {
-  const std::string_view text = AsText(stored);
-  if (text.starts_with(R"({"apiVersion":)") || text.starts_with(R"({"kind":)")) {
-    return !json::accept(text);
-  }
-  if (!text.starts_with(kMagic) || !text.substr(kMagic.size()).starts_with('\x0a')) return false;
-  const Result<json> decoded = DecodeStored(stored, WithStatus::kYes);
-  return !decoded && decoded.error().code != "object-unknown";
-}
-
 bool MayBeTerminating(ByteView stored) {
   if (!AsText(stored).starts_with(kMagic)) {
     constexpr std::string_view kField = "deletionTimestamp";
@@ -304,22 +235,6 @@ Result<json> DecodeObject(ByteView stored, WithStatus with_status) {
                 "the value is not a valid Kubernetes object");
   }
   return object;
-}
-
-std::string KindOfResource(std::string_view resource, bool is_plural) {
-  static const std::string kLowerTypes = LowerCase(std::string(kTypes));
-  const std::string singular = Singular(resource);
-  const std::size_t at = kLowerTypes.find("." + singular + " 1metadata");
-  if (at == std::string::npos || singular.empty() ||
-      (resource.contains('.') && !resource.ends_with(".k8s.io"))) {
-    return std::string(resource);
-  }
-  const std::string_view kind = kTypes.substr(at + 1, singular.size());
-  if (!is_plural) return std::string(kind);
-  // The plural may change the last letter.
-  const std::size_t stem = kind.size() - 1;
-  return fmt::format("{}{}", kind.substr(0, stem),
-                     resource.substr(0, resource.find('.')).substr(stem));
 }
 
 }  // namespace rescue::kubernetes

@@ -27,9 +27,15 @@ enum class WithStatus { kNo, kYes };
 // "object-damaged".
 Result<nlohmann::json> DecodeObject(ByteView stored, WithStatus with_status = WithStatus::kNo);
 
-// Returns true if a value begins like a stored object, and the rest cannot be decoded. It returns
-// false for everything that cannot be checked, such as encrypted values.
-bool IsCorrupt(ByteView stored);
+enum class Validity : std::uint8_t {
+  kUnknown,  // It cannot be checked, for example because it is encrypted, or is no object.
+  kValid,
+  kCorrupt,  // It begins like a stored object, but an API server cannot decode it.
+};
+
+// Checks a value without rendering it (validate.cc). Unknown kinds and fields are accepted.
+Validity Validate(ByteView stored);
+inline bool IsCorrupt(ByteView stored) { return Validate(stored) == Validity::kCorrupt; }
 
 // Returns whether a stored value has a deletionTimestamp, without decoding it. This also works for
 // unknown kinds. It is exact for protobuf; in JSON and CBOR, it finds that name at any depth.

@@ -5,6 +5,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "rescue/common/base/proto.h"
+#include "rescue/etcd/kubernetes/json_syntax.h"
 
 namespace rescue::kubernetes {
 namespace {
@@ -33,6 +34,42 @@ Text Decoded(const Text& version, const Text& kind, const Text& object) {
   CHECK(decoded->at("metadata").at("name") == "a");
   for (const char* const field : {"apiVersion", "kind", "metadata"}) decoded->erase(field);
   return decoded->dump();
+}
+
+TEST_CASE("AValueIsCorruptOnlyIfAnApiServerWouldRejectIt") {
+  const auto validate = [](const Text& kind, const Text& object) {
+    return Validate(AsBytes(Stored("v1", kind, object)));
+  };
+  const auto managed = [](const Text& fields) {
+    return Part(1, Part(17, Part(7, Part(1, fields))));
+  };
+  const auto quota = [](const Text& amount) {
+    return Part(2, Part(1, Part(1, Text("cpu")) + Part(2, Part(1, amount))));
+  };
+  CHECK(validate("Secret", kMetadata + Part(999, Text("of a later release"))) == Validity::kValid);
+  CHECK(validate("Unheard", Part(1, std::int64_t{1})) == Validity::kValid);
+  CHECK(validate("Secret", Part(1, std::int64_t{1})) == Validity::kCorrupt);
+  CHECK(validate("Secret", Part(999, Text("x")) + Part(1, Text(8, '\0'))) == Validity::kCorrupt);
+  CHECK(validate("Secret", managed(R"({"f:data":{}})")) == Validity::kValid);
+  CHECK(validate("Secret", managed(R"({"f:data":z}})")) == Validity::kCorrupt);
+  CHECK(validate("ResourceQuota", quota("1500m")) == Validity::kValid);
+  CHECK(validate("ResourceQuota", quota("15p0m")) == Validity::kCorrupt);
+  CHECK(Validate(AsBytes("{\"apiVersion\":\"\xff\"}\n")) == Validity::kValid);
+  CHECK(Validate(AsBytes(R"({"apiVersion":"v1")")) == Validity::kCorrupt);
+  CHECK(Validate(AsBytes("{not an object")) == Validity::kUnknown);
+}
+
+TEST_CASE("TheSyntaxCheckAgreesWithAJsonParserOnEveryChangedByte") {
+  const Text valid = R"({"a":[1,-0.5e+3,true,null,{},[]],"b\n\u0041" : {"c":false}} )";
+  for (std::size_t at = 0; at < valid.size(); ++at) {
+    REQUIRE(HasJsonSyntax(valid.substr(0, at)) == nlohmann::json::accept(valid.substr(0, at)));
+    for (int byte = 1; byte < 128; ++byte) {
+      Text text = valid;
+      text[at] = static_cast<char>(byte);
+      CAPTURE(text);
+      REQUIRE(HasJsonSyntax(text) == nlohmann::json::accept(text));
+    }
+  }
 }
 
 TEST_CASE("MapsBytesAndTextsKeepEmptyValues") {
