@@ -6,6 +6,8 @@
 
 #include <bit>
 
+#include "rescue/etcd/kubernetes/object.h"
+
 namespace rescue::kubernetes {
 namespace {
 
@@ -153,6 +155,33 @@ std::optional<Bytes> OpenWith(std::string_view provider, ByteView key, std::stri
   return std::nullopt;
 }
 
+// A key's name may contain colons (K3s and RKE2 put a time into it), so only a known name shows
+// where the ciphertext begins.
+struct EncryptedValue {
+  std::string_view provider;
+  std::string_view rest;  // the key's name, a colon and the ciphertext
+
+  explicit EncryptedValue(ByteView stored) : rest(AsText(stored).substr(kEncrypted.size())) {
+    provider = rest.substr(0, rest.find(':'));
+    for (int word = 0; word < 2; ++word) {  // the provider and its version
+      rest.remove_prefix(rest.contains(':') ? rest.find(':') + 1 : rest.size());
+    }
+  }
+
+  bool Names(const auto& key) const {
+    return key.provider == provider && rest.starts_with(key.name + ":");
+  }
+
+  std::string LikelyKeyName() const {
+    const std::string_view text = rest.substr(0, rest.find_first_not_of(kKeyNameLetters));
+    std::size_t end = text.find(':');
+    // In a time, two digits follow each colon.
+    while (end < text.rfind(':') && text.find_first_not_of("0123456789", end + 1) == end + 3)
+      end = text.find(':', end + 1);
+    return Printable(text.substr(0, end), 60);
+  }
+};
+
 }  // namespace
 
 Status StorageKeys::Add(ByteView configuration) {
@@ -161,6 +190,8 @@ Status StorageKeys::Add(ByteView configuration) {
       for (const YAML::Node& entry : resource["providers"]) {
         for (const auto& provider : entry) {
           if (!provider.second.IsMap()) continue;
+          if (const YAML::Node plugin = provider.second["name"])
+            keys_.push_back({provider.first.as<std::string>(), plugin.as<std::string>(), {}});
           for (const YAML::Node& key : provider.second["keys"]) {
             const auto secret = ParseBase64(key["secret"].as<std::string>());
             if (!secret) throw YAML::Exception(key.Mark(), "");
@@ -178,23 +209,16 @@ Status StorageKeys::Add(ByteView configuration) {
 }
 
 Result<Bytes> StorageKeys::Open(std::string_view etcd_key, ByteView stored) const {
-  std::string_view rest = AsText(stored);
-  if (!rest.starts_with(kEncrypted)) return ToBytes(stored);
-  rest.remove_prefix(kEncrypted.size());
-  const std::string_view provider = rest.substr(0, rest.find(':'));
-  for (int word = 0; word < 2; ++word) {  // the provider and its version
-    rest.remove_prefix(rest.contains(':') ? rest.find(':') + 1 : rest.size());
-  }
-  // A key's name may contain colons (K3s and RKE2 put a time into it), so only a known name shows
-  // where the ciphertext begins.
+  if (!AsText(stored).starts_with(kEncrypted)) return ToBytes(stored);
+  const EncryptedValue value(stored);
+  const auto& [provider, rest] = value;
   for (const Key& key : keys_) {
-    if (key.provider != provider || !rest.starts_with(key.name + ":")) continue;
+    if (!value.Names(key)) continue;
     const ByteView sealed = AsBytes(rest.substr(key.name.size() + 1));
     auto plain = OpenWith(provider, key.secret.Reveal(), etcd_key, sealed);
     if (plain) return *std::move(plain);
   }
-  const std::string_view text = rest.substr(0, rest.find_first_not_of(kKeyNameLetters));
-  const std::string name = Printable(text.substr(0, text.rfind(':')), 60);
+  const std::string name = value.LikelyKeyName();
   if (provider == "kms") {
     return Fail(ErrorKind::kCannotUnlock, "object-encrypted-kms",
                 fmt::format("only the API server's KMS plugin {} can decrypt the object", name));
@@ -203,6 +227,26 @@ Result<Bytes> StorageKeys::Open(std::string_view etcd_key, ByteView stored) cons
               fmt::format("the object is encrypted with the key {} ({}){}", name,
                           Printable(provider, 20), unread_.empty() ? "" : "; cannot " + unread_),
               "specify the API server's EncryptionConfiguration with --encryption-config FILE");
+}
+
+Readability StorageKeys::Judge(std::string_view etcd_key, ByteView stored) const {
+  using enum Readability::State;
+  if (!AsText(stored).starts_with(kEncrypted)) {
+    const Validity validity = Validate(stored);
+    if (validity == Validity::kUnknown) return {kNoObject};
+    return {validity == Validity::kValid ? kReadable : kUndecodable};
+  }
+  const EncryptedValue value(stored);
+  const auto describe = [&](std::string_view name) {
+    return fmt::format("{} ({})", name, Printable(value.provider, 20));
+  };
+  const auto key = std::ranges::find_if(keys_, [&](const Key& it) { return value.Names(it); });
+  const bool knows_all_keys = (has_server_ || !keys_.empty()) && unread_.empty();
+  if (key == keys_.end() && knows_all_keys) return {kKeyMissing, describe(value.LikelyKeyName())};
+  if (key == keys_.end() || value.provider == "kms") return {kUnknown};
+  const Validity validity = Validate(Open(etcd_key, stored).value_or(Bytes()));
+  if (validity == Validity::kUnknown) return {kUndecryptable, describe(Printable(key->name, 60))};
+  return {validity == Validity::kValid ? kReadable : kUndecodable};
 }
 
 }  // namespace rescue::kubernetes

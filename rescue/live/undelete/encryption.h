@@ -16,6 +16,22 @@
 
 namespace rescue::kubernetes {
 
+// Whether an API server of this node can read a stored value.
+struct Readability {
+  enum class State : std::uint8_t {
+    kNoObject,
+    kReadable,
+    kUnknown,  // It is encrypted by KMS, or the configuration is not known.
+    kUndecodable,
+    kKeyMissing,
+    kUndecryptable,  // with the key that it names
+  };
+  State state = State::kNoObject;
+  std::string key = {};  // "key1 (aescbc)", in the last two states
+
+  bool is_corrupt() const { return state == State::kUndecodable || state == State::kUndecryptable; }
+};
+
 class StorageKeys {
  public:
   // Adds those of an EncryptionConfiguration, a YAML file. Error "bad-encryption-configuration"
@@ -27,6 +43,11 @@ class StorageKeys {
   // stays as it is. Errors (kCannotUnlock): "object-encrypted", "object-encrypted-kms".
   Result<Bytes> Open(std::string_view etcd_key, ByteView stored) const;
 
+  // Notes that the node has an API server, so that a key which was not added is missing.
+  void NoteServer() { has_server_ = true; }
+
+  Readability Judge(std::string_view etcd_key, ByteView stored) const;
+
  private:
   struct Key {
     std::string provider;
@@ -35,6 +56,7 @@ class StorageKeys {
   };
   std::vector<Key> keys_;
   std::string unread_;
+  bool has_server_ = false;
 };
 
 }  // namespace rescue::kubernetes

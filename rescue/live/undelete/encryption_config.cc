@@ -42,12 +42,15 @@ Result<kubernetes::StorageKeys> ReadStorageKeys(const RealFileSystem* volume,
   }
   // What another one lacks, the next may have; what cannot be opened is said of each object.
   const auto add = [&](const Result<Bytes>& text) {
-    if (text) (void)keys.Add(*text);
-    if (!text && !IsNotFound(text.error())) keys.NoteUnread(text.error().message);
+    if (!text) return keys.NoteUnread(text.error().message);
+    if (const Status added = keys.Add(*text); !added)
+      keys.NoteUnread("read the configuration: " + added.error().message);
   };
   if (volume == nullptr) {
     for (const pid_t process : host::ProcessesNamed("kube-apiserver")) {
-      const auto named = NamedBy(node::ArgumentsOf(process));
+      const node::Manifest server = node::ArgumentsOf(process);
+      if (!server.flags.empty()) keys.NoteServer();
+      const auto named = NamedBy(server);
       if (named) add(ReadHere(node::SeenBy(process, *named)));
     }
   }
@@ -55,10 +58,14 @@ Result<kubernetes::StorageKeys> ReadStorageKeys(const RealFileSystem* volume,
   for (const std::string_view pod : kPods) {
     const auto manifest = node::ReadManifest(*files, pod, node::ManifestForm::kApiServer, pod);
     const auto named = manifest ? NamedBy(*manifest) : std::nullopt;
+    if (manifest && !named) keys.NoteServer();
     const auto on_host = named ? node::HostPath(*manifest, *named) : std::nullopt;
     if (on_host) add(ReadWhole(*files, on_host->substr(1), kMiB));
   }
-  for (const std::string_view file : kConfigurations) add(ReadWhole(*files, file, kMiB));
+  for (const std::string_view file : kConfigurations) {
+    if (const auto text = ReadWhole(*files, file, kMiB); text || !IsNotFound(text.error()))
+      add(text);
+  }
   return keys;
 }
 

@@ -93,16 +93,18 @@ std::uint64_t ReadAppliedIndex(const FileView& data, std::string_view path) {
   }
 }
 
-Status ForEachCopy(const ReadableFile& database, const WantsKey& wants, const VisitRecord& visit) {
+Status ForEachCopy(const ReadableFile& database, const WantsKey& wants,
+                   const std::function<void(const etcd::LeafRecord&)>& visit) {
   ASSIGN_OR_RETURN(const auto opened, bolt::Database::Open(database));
   return etcd::ForEachRecordCopy(database, opened.meta().page_size, {}, wants,
                                  [&](const etcd::LeafRecord& copy) {
-                                   if (!copy.record.tombstone) visit(copy.record);
+                                   if (!copy.record.tombstone) visit(copy);
                                  });
 }
 
 Status FindCopies(const ReadableFile& database, KeyCopies& copies) {
-  return ForEachCopy(database, etcd::SieveOf(copies), [&](const etcd::KeyRecord& record) {
+  return ForEachCopy(database, etcd::SieveOf(copies), [&](const etcd::LeafRecord& found) {
+    const etcd::KeyRecord& record = found.record;
     const auto copy = copies.find(AsText(record.key));
     if (copy != copies.end()) copy->second.Offer(record.revision.main, record.value, record.lease);
   });

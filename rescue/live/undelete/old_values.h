@@ -3,6 +3,7 @@
 #pragma once
 
 #include "rescue/common/base/file.h"
+#include "rescue/etcd/mvcc/leaf_records.h"
 #include "rescue/etcd/mvcc/online_sweep.h"
 #include "rescue/etcd/mvcc/replay.h"
 
@@ -28,7 +29,7 @@ Status FindCopies(const ReadableFile& database, KeyCopies& copies);
 
 // Visits the puts of wanted keys on the same pages, in no order and possibly more than once.
 Status ForEachCopy(const ReadableFile& database, const WantsKey& wants,
-                   const std::function<void(const etcd::KeyRecord&)>& visit);
+                   const std::function<void(const etcd::LeafRecord&)>& visit);
 
 // Returns the newest value of each wanted key that exists.
 Result<KeyCopies> ReadCurrentValues(const FileView& data, std::string_view path,

@@ -3,6 +3,7 @@
 #include <ranges>
 
 #include "rescue/etcd/inspect/findings.h"
+#include "rescue/etcd/kubernetes/object.h"
 #include "rescue/etcd/mvcc/key_request.h"
 #include "rescue/live/undelete/content.h"
 #include "rescue/live/undelete/creation.h"
@@ -23,50 +24,95 @@ std::int64_t TimeOfLastWrite(const json& object) {
   return time ? time->first : 0;
 }
 
-std::string RestoreCommand(const VersionList& list, std::string_view command, const std::string& id,
-                           bool is_snapshot) {
+std::string RestoreCommand(const VersionList& list, std::string_view command,
+                           const Version& version, bool is_snapshot, std::string_view etcdctl) {
+  const std::string& id = version.id;
+  // An API server reads the current value before it replaces or deletes it.
+  if (list.exists && (list.versions.front().is_corrupt || version.is_disputed)) {
+    return fmt::format("{0} {1}{2} --older --at {3} --value | {4} put -- {2}", command,
+                       kPlainArguments, ShellWord(list.key), id, etcdctl);
+  }
   const std::string print = fmt::format("{} {} --older --at {}", command, list.arguments, id);
   if (list.arguments.starts_with(kPlainArguments)) return print + " --value";
   return fmt::format("{} | kubectl {} -f -", print,
                      list.exists || is_snapshot ? "replace" : "create");
 }
 
+// The values of the wanted keys in the database and in backups.
+struct CopyCollector {
+  const WantsKey& wants;
+  std::map<std::string, std::multimap<std::uint64_t, Bytes>> copies = {};
+  std::map<std::string, std::size_t> sizes = {};
+  std::size_t count = 0;
+
+  // `may_be_torn`: it continues in a free page, which may have been reused.
+  void Keep(std::string_view key, std::uint64_t revision, ByteView value, bool may_be_torn) {
+    if (!wants(key)) return;
+    auto& kept = copies[std::string(key)];
+    for (auto [it, end] = kept.equal_range(revision); it != end; ++it) {
+      if (Equal(it->second, value)) return;
+      if (may_be_torn && (!kubernetes::IsCorrupt(it->second) || kubernetes::IsCorrupt(value)))
+        return;
+    }
+    kept.emplace(revision, ToBytes(value));
+    std::size_t& size = sizes[std::string(key)] += value.size();
+    ++count;
+    while (size > kMaxCopyBytes) size -= kept.extract(kept.begin()).mapped().size();
+  }
+
+  Status KeepAll(const KeyCopies& current, const ReadableFile& database) {
+    for (const auto& [key, copy] : current)
+      Keep(key, copy.found, copy.value, /*may_be_torn=*/false);
+    return ForEachCopy(database, wants, [&](const etcd::LeafRecord& it) {
+      Keep(AsText(it.record.key), it.record.revision.main, it.record.value,
+           it.trust != etcd::Trust::kCertain);
+    });
+  }
+
+  // A store may have weeks of backups, so this stops at the first snapshot that adds a version. But
+  // one with a current value may have been made after that was corrupted.
+  Status KeepBackups(const DataSource& source, const KeyCopies& current) {
+    bool is_done = false;
+    const auto is_current = [&](const auto& it) {
+      return current.contains(it.first) && current.at(it.first).value == it.second.value;
+    };
+    const auto keep_snapshot = [&](const ReadableFile& snapshot) {
+      const std::size_t before = count;
+      const KeyCopies newest =
+          ReadCurrentValues(*ViewOfSnapshot(snapshot), etcd::kBackendPath, wants)
+              .value_or(KeyCopies());
+      Status read = KeepAll(newest, snapshot);
+      is_done = count > before && std::ranges::none_of(newest, is_current);
+      return read;
+    };
+    const auto keep_put = [&](std::string_view key, std::uint64_t revision, ByteView value) {
+      Keep(key, revision, value, /*may_be_torn=*/false);
+    };
+    return source.visit_backups({keep_snapshot, keep_put, [&] { return is_done; }});
+  }
+};
+
+std::string ChecksumSuffix(std::uint64_t digest) {
+  return fmt::format("-{:08x}", static_cast<std::uint32_t>(digest));
+}
+
 }  // namespace
+
+std::string VersionWithChecksum(std::uint64_t revision, std::uint64_t digest) {
+  return std::to_string(revision) + ChecksumSuffix(digest);
+}
 
 Result<std::unique_ptr<KeyVersions>> KeyVersions::Find(const DataSource& source,
                                                        const WantsKey& wants) {
-  std::map<std::string, Copies> copies;
-  std::map<std::string, std::size_t> sizes;
-  std::size_t count = 0;
-  const auto keep = [&](std::string_view key, std::uint64_t revision, ByteView value) {
-    if (!wants(key)) return;
-    Copies& kept = copies[std::string(key)];
-    std::size_t& size = sizes[std::string(key)];
-    if (!kept.try_emplace(revision, ToBytes(value)).second) return;
-    size += value.size();
-    ++count;
-    while (size > kMaxCopyBytes) size -= kept.extract(kept.begin()).mapped().size();
-  };
-  const auto keep_all = [&](const ReadableFile& database) {
-    return ForEachCopy(database, wants, [&](const etcd::KeyRecord& record) {
-      keep(AsText(record.key), record.revision.main, record.value);
-    });
-  };
   // The database is read before the WAL, so that it has nothing newer.
+  const std::uint64_t applied = ReadAppliedIndex(source.data, etcd::kBackendPath);
   ASSIGN_OR_RETURN(const KeyCopies current,
                    ReadCurrentValues(source.data, etcd::kBackendPath, wants));
-  for (const auto& [key, copy] : current) keep(key, copy.found, copy.value);
   ASSIGN_OR_RETURN(const auto database, source.data.Open(etcd::kBackendPath));
-  RETURN_IF_ERROR(keep_all(*database));
-  // A store may have weeks of backups: stop at the first snapshot that adds a version.
-  bool is_done = false;
-  const auto keep_snapshot = [&](const ReadableFile& snapshot) {
-    const std::size_t before = count;
-    Status read = keep_all(snapshot);
-    is_done = count > before;
-    return read;
-  };
-  RETURN_IF_ERROR(source.visit_backups({keep_snapshot, keep, [&] { return is_done; }}));
+  CopyCollector collector{wants};
+  RETURN_IF_ERROR(collector.KeepAll(current, *database));
+  RETURN_IF_ERROR(collector.KeepBackups(source, current));
+  auto& copies = collector.copies;
 
   auto found = std::make_unique<KeyVersions>();
   ASSIGN_OR_RETURN(
@@ -77,7 +123,9 @@ Result<std::unique_ptr<KeyVersions>> KeyVersions::Find(const DataSource& source,
     const DeletedKey* const in_wal = found->wal_->HistoryOf(key);
     History history{.values = {},
                     .exists = in_wal != nullptr ? !in_wal->present.empty() : current.contains(key)};
-    found->Merge(in_wal, std::move(of_key), history);
+    found->Merge(in_wal, std::move(of_key), current.contains(key) ? &current.at(key) : nullptr,
+                 applied, history);
+    found->TellCopiesApart(history);
     if (!history.values.empty()) found->histories_[key] = std::move(history);
   }
   if (source.diverged != nullptr) RETURN_IF_ERROR(found->AddValuesOf(*source.diverged, wants));
@@ -95,7 +143,8 @@ Status KeyVersions::AddValuesOf(const DivergedCopy& diverged, const WantsKey& wa
 }
 
 // The WAL has the newest values. Copies give them their revisions, and supply the older ones.
-void KeyVersions::Merge(const DeletedKey* key, Copies copies, History& history) const {
+void KeyVersions::Merge(const DeletedKey* key, Copies copies, const KeyCopy* current,
+                        std::uint64_t applied, History& history) const {
   std::vector<PastValue> written;
   if (key != nullptr) {
     for (const KeyLife& life : key->lives)
@@ -104,21 +153,49 @@ void KeyVersions::Merge(const DeletedKey* key, Copies copies, History& history) 
   }
   std::erase_if(written,
                 [](const PastValue& value) { return value.entry == PastValue::kElsewhere; });
-  std::multimap<std::uint64_t, std::uint64_t> revisions;  // by digest, ascending
-  for (const auto& [revision, value] : copies) revisions.emplace(etcd::DigestOf(value), revision);
+  std::multimap<std::uint64_t, Copies::iterator> by_digest;  // then by revision
+  for (auto it = copies.begin(); it != copies.end(); ++it)
+    by_digest.emplace(etcd::DigestOf(it->second), it);
   for (PastValue& value : written | std::views::reverse) {
-    const auto [first, last] = revisions.equal_range(value.digest);
+    const auto [first, last] = by_digest.equal_range(value.digest);
     if (first == last) continue;
-    if (value.revision == 0) value.revision = std::prev(last)->second;
-    copies.erase(std::prev(last)->second);
-    revisions.erase(std::prev(last));
+    const Copies::iterator copy = by_digest.extract(std::prev(last)).mapped();
+    if (value.revision == 0) value.revision = copy->first;
+    copies.erase(copy);
   }
+  // Even if the WAL has another value, etcd serves the database's until it applies a later write.
+  const auto served = std::ranges::find_if(copies, [&](const auto& it) {
+    return current != nullptr && it.first == current->found && it.second == current->value;
+  });
+  const bool is_unlogged = served != copies.end();
+  if (is_unlogged) copies.erase(served);
   for (auto& [revision, value] : copies)
     history.values.push_back({std::to_string(revision), 0, std::move(value)});
   for (const PastValue& value : written) {
     const std::string id = value.revision != 0 ? std::to_string(value.revision)
                                                : fmt::format("w{}", wal_->IndexOf(value.entry));
     history.values.push_back({id, wal_->wal().clock.At(value.entry).time, value});
+  }
+  if (!is_unlogged) return;
+  const auto unapplied = std::ranges::count_if(
+      written, [&](const PastValue& it) { return wal_->IndexOf(it.entry) > applied; });
+  history.values.insert(history.values.end() - unapplied,
+                        {std::to_string(current->found), 0, current->value});
+}
+
+// The plain revision stays with a copy that decodes, and among those with one that is not current.
+void KeyVersions::TellCopiesApart(History& history) const {
+  std::map<std::string, std::vector<Stored*>> by_id;
+  for (Stored& stored : history.values) by_id[stored.id].push_back(&stored);
+  const auto read = [&](const Stored* it) { return Read(*it).value_or(Bytes()); };
+  for (auto& [id, copies] : by_id) {
+    if (copies.size() < 2) continue;
+    std::ranges::stable_partition(
+        copies, [&](const Stored* it) { return !kubernetes::IsCorrupt(read(it)); });
+    for (Stored* const copy : copies) {
+      copy->is_disputed = true;
+      if (copy != copies.front()) copy->id += ChecksumSuffix(etcd::DigestOf(read(copy)));
+    }
   }
 }
 
@@ -143,24 +220,32 @@ std::vector<Version> KeyVersions::Compare(const DeletedObjects* cluster,
     Version version{.id = stored.id,
                     .written = stored.written,
                     .is_newest = versions.empty(),
+                    .is_disputed = stored.is_disputed,
                     .description = ""};
     const Bytes bytes = Read(stored).value_or(Bytes());
     if (version.is_newest) newest_bytes = bytes;
     version.differs = bytes != newest_bytes;
+    version.is_corrupt = cluster == nullptr ? kubernetes::IsCorrupt(bytes)
+                                            : cluster->keys().Judge(key, bytes).is_corrupt();
     if (cluster == nullptr) {
-      version.description = FormatSize(bytes.size());
+      version.description =
+          FormatSize(bytes.size()) + (version.is_corrupt ? ", does not decode" : "");
     } else if (auto object = OpenObject(cluster->keys(), key, bytes); !object) {
       version.description = object.error().message + "; use --prefix with its key";
       later.reset();
     } else {
-      if (later && kubernetes::ChangedFields(*object, *later).empty()) continue;
+      // Corruption may be in a field that is not compared.
+      const bool may_be_right =
+          version.is_disputed || (!versions.empty() && versions.back().is_corrupt);
+      if (later && !may_be_right && kubernetes::ChangedFields(*object, *later).empty()) continue;
       if (version.is_newest) newest.emplace(*object);
       if (version.written == 0) version.written = TimeOfLastWrite(*object);
       if (newest && !version.is_newest) {
         const std::vector<std::string> fields = kubernetes::ChangedFields(*object, *newest);
-        version.differs = !fields.empty();
-        version.description =
-            version.differs ? "differs in " + DescribeFields(fields) : "same as the newest";
+        version.differs = !fields.empty() || may_be_right;
+        version.description = !fields.empty() ? "differs in " + DescribeFields(fields)
+                              : may_be_right  ? "differs in its stored bytes"
+                                              : "same as the newest";
       }
       later.emplace(*std::move(object));
     }
@@ -195,7 +280,11 @@ Result<std::pair<std::string, Bytes>> KeyVersions::ReadStored(const std::string&
         "choose one with --kind");
   }
   for (const auto& [key, history] : histories_) {
-    const auto stored = std::ranges::find(history.values, id, &Stored::id);
+    const auto stored = std::ranges::find_if(history.values, [&](const Stored& it) {
+      return it.id == id ||
+             (id.contains('-') &&
+              id.ends_with(ChecksumSuffix(etcd::DigestOf(Read(it).value_or(Bytes())))));
+    });
     if (stored == history.values.end()) continue;
     ASSIGN_OR_RETURN(Bytes value, Read(*stored));
     return std::pair(key, std::move(value));
@@ -228,33 +317,36 @@ Result<Document> KeyVersions::MakeDocument(const DeletedObjects& cluster,
 }
 
 report::TextLines ToText(std::span<const VersionList> lists, std::string_view command,
-                         bool is_snapshot, bool verbose) {
+                         bool is_snapshot, bool verbose, std::string_view etcdctl) {
   report::TextLines lines;
   for (const VersionList& list : lists) {
     report::Gap(lines);
     lines.push_back(fmt::format("{}, newest version first:", list.title));
     const std::size_t shown =
         verbose ? list.versions.size() : std::min(list.versions.size(), kMaxVersionRows);
+    std::size_t width = 9;
+    for (const Version& version : list.versions) width = std::max(width, version.id.size());
     for (const Version& version : std::span(list.versions).first(shown)) {
       const std::string_view newest = version.id == kVersionOfCopy ? "only in the copy"
                                       : is_snapshot                ? "the newest in this snapshot"
                                       : list.exists                ? "current"
                                                                    : "deleted";
-      lines.push_back(fmt::format("  {:>9}  {:<16}  {}{}{}", version.id, ShortTime(version.written),
-                                  version.is_newest ? newest : "",
+      lines.push_back(fmt::format("  {:>{}}  {:<16}  {}{}{}", version.id, width,
+                                  ShortTime(version.written), version.is_newest ? newest : "",
                                   version.is_newest && !version.description.empty() ? ", " : "",
                                   version.description));
     }
     if (shown < list.versions.size())
       lines.push_back(fmt::format("  and {} more: -v lists them", list.versions.size() - shown));
-    auto offered = std::ranges::find_if(list.versions, &Version::differs);
+    auto offered = std::ranges::find_if(
+        list.versions, [](const Version& it) { return it.differs && !it.is_corrupt; });
     if (offered == list.versions.end() && (is_snapshot || !list.exists))
       offered = list.versions.begin();
     if (offered == list.versions.end()) {
       lines.emplace_back("No earlier version was found. Add --from to search a snapshot too.");
     } else {
       report::Row(lines, "bring back", "{}",
-                  RestoreCommand(list, command, offered->id, is_snapshot));
+                  RestoreCommand(list, command, *offered, is_snapshot, etcdctl));
     }
   }
   return lines;

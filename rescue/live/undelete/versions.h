@@ -7,13 +7,18 @@ namespace rescue::undelete {
 
 struct Version {
   // The argument of --at: the revision, or "w" and the Raft index if only the WAL has the value and
-  // no request names its revision, or kVersionOfCopy.
+  // no request names its revision, or kVersionOfCopy. If two copies of a revision differ, VersionWithChecksum tells them apart.
   std::string id;
   std::int64_t written = 0;  // seconds since 1970; 0 if unknown
   bool is_newest = false;
-  bool differs = false;     // from the newest version
-  std::string description;  // how it differs; never contains values
+  bool differs = false;      // from the newest version
+  bool is_corrupt = false;   // It does not decode or decrypt.
+  bool is_disputed = false;  // Another copy of the same revision differs.
+  std::string description;   // how it differs; never contains values
 };
+
+// Returns an argument of --at that selects a value by its content. `digest` is as etcd::DigestOf returns it.
+std::string VersionWithChecksum(std::uint64_t revision, std::uint64_t digest);
 
 struct VersionList {
   std::string key;
@@ -41,14 +46,17 @@ class KeyVersions {
     std::string id;
     std::int64_t written = 0;
     std::variant<PastValue, Bytes> value;
+    bool is_disputed = false;
   };
   struct History {
     std::vector<Stored> values;  // oldest first
     bool exists = false;
   };
-  using Copies = std::map<std::uint64_t, Bytes>;  // by revision
+  using Copies = std::multimap<std::uint64_t, Bytes>;  // by revision
 
-  void Merge(const DeletedKey* key, Copies copies, History& history) const;
+  void Merge(const DeletedKey* key, Copies copies, const KeyCopy* current, std::uint64_t applied,
+             History& history) const;
+  void TellCopiesApart(History& history) const;
   Status AddValuesOf(const DivergedCopy& diverged, const WantsKey& wants);
   Result<Bytes> Read(const Stored& stored) const;
   Result<nlohmann::json> Open(const DeletedObjects& cluster, const std::string& key,
@@ -62,7 +70,7 @@ class KeyVersions {
 // Returns the lists with a command that restores a version. `command` has the options that name the
 // data, and `is_snapshot` tells whether they name a snapshot file.
 report::TextLines ToText(std::span<const VersionList> lists, std::string_view command,
-                         bool is_snapshot, bool verbose);
+                         bool is_snapshot, bool verbose, std::string_view etcdctl = "etcdctl");
 nlohmann::json ToJson(std::span<const VersionList> lists);
 
 }  // namespace rescue::undelete

@@ -291,14 +291,16 @@ struct DeletedCommand {
     const bool lists = selector.empty() || only_lists || places.json;
     undelete::RestorePlan plan;
     std::string command;
+    std::string etcdctl;
     bool has_only_plain_keys = false;
     std::vector<undelete::VersionList> versions;
     const Status status =
         ReadCluster([&](const OpenedData& data, const undelete::DeletedObjects& cluster) -> Status {
           command = data.command;
+          etcdctl = data.Etcdctl();
           has_only_plain_keys = cluster.has_only_plain_differences();
-          ASSIGN_OR_RETURN(plan, undelete::PlanRestore(
-                                     cluster, {selector, older, !lists, command, data.Etcdctl()}));
+          ASSIGN_OR_RETURN(
+              plan, undelete::PlanRestore(cluster, {selector, older, !lists, command, etcdctl}));
           std::ranges::copy(data.notes, std::back_inserter(plan.missing.notes));
           const auto is_namespaced = [](const std::string& name) { return name.contains('/'); };
           const bool may_name_object = plan.matches_nothing || !plan.missing.recreated.empty() ||
@@ -320,7 +322,7 @@ struct DeletedCommand {
       std::erase_if(versions, [](const auto& list) { return list.versions.size() < 2; });
     }
     const report::TextLines version_lines =
-        undelete::ToText(versions, command, !OnlyFile(places).empty(), places.verbose);
+        undelete::ToText(versions, command, !OnlyFile(places).empty(), places.verbose, etcdctl);
     const bool has_only_versions = !versions.empty() && plan.missing.objects.empty();
     if (status && !lists && !has_only_versions) return PrintDocuments(plan, version_lines);
     report::TextLines lines =
@@ -452,6 +454,7 @@ struct DeletedCommand {
   int RunKeys() const {
     undelete::Missing missing;
     std::string command;
+    std::string etcdctl;
     std::map<std::string, Bytes> values;
     std::vector<std::string> commands;
     std::size_t without_command = 0;
@@ -482,6 +485,7 @@ struct DeletedCommand {
       ASSIGN_OR_RETURN(missing, undelete::FindMissingKeys(data.source, *prefix, take));
       if (directory) RETURN_IF_ERROR(directory->SyncDirectory(""));
       command = data.command;
+      etcdctl = data.Etcdctl();
       std::ranges::copy(data.notes, std::back_inserter(missing.notes));
       // A key that is named in full wins over the keys that begin with it.
       if (values.contains(*prefix)) values = {{*prefix, values[*prefix]}};
@@ -511,7 +515,8 @@ struct DeletedCommand {
     report::TextLines lines =
         versions.empty()
             ? undelete::ListKeys(missing, folder.empty(), {command, older, places.verbose})
-            : undelete::ToText(versions, command, !OnlyFile(places).empty(), places.verbose);
+            : undelete::ToText(versions, command, !OnlyFile(places).empty(), places.verbose,
+                               etcdctl);
     nlohmann::json result = places.json ? undelete::ToJson(missing) : nlohmann::json();
     if (!folder.empty()) result["files"] = std::move(written);
     if (older) result["versions"] = undelete::ToJson(versions);

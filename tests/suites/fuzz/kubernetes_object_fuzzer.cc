@@ -30,6 +30,11 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   PROMISE(plain || plain.error().code.starts_with("object-encrypted"));
 
   auto object = kubernetes::DecodeObject(stored);
+  const bool is_corrupt =
+      kubernetes::StorageKeys().Judge("/registry/secrets/default/a", stored).is_corrupt();
+  // A zero byte ends the input of the JSON parser.
+  const bool is_json = object && AsText(stored).starts_with('{') && !AsText(stored).contains('\0');
+  PROMISE(!is_json || !is_corrupt);
   if (!object) {
     PROMISE(object.error().code.starts_with("object-"));
     return 0;
