@@ -105,16 +105,20 @@ TEST_CASE("ACorruptMembersWalIsReplayedOnTheIntactDatabaseOfAnOlderOne") {
   CHECK(story.model.result.built->carried_entries >= 80);
 }
 
-TEST_CASE("WhereTheWalDoesNotReachTheOlderDatabaseBothChoicesAreShown") {
+TEST_CASE("WhereTheWalDoesNotReachTheOlderDatabaseThatSuppliesTheLostRecords") {
   Story story({"older", "newer-corrupt-gap"});
   ToSituation(story);
-  REQUIRE(story.model.assessment.verdict == Verdict::kEachLoses);
-  CHECK(Says(story.model, "writes by its repair"));
-  story.Choose("Keeping control-plane000000");
   INFO(TextOf(Show(story.model)));
+  CHECK(FocusedChoice(story.model) ==
+        "Yes: recover control-plane000001 with records from /dev/vdb");
   story.Press("enter");
-  CHECK(Says(story.model, "80 objects that only control-plane000001"));
-  CHECK(WordToType(story) == "accept");
+  INFO(TextOf(Show(story.model)));
+  CHECK(Says(story.model, "every object: "));
+  CHECK(WordToType(story) == "rescue");
+  Confirm(story);
+  story.Work();
+  REQUIRE(story.model.result_status);
+  CHECK(story.model.result.plan->loss.none());
 }
 
 TEST_CASE("ABetterCopyThatWasSetAsideIsGivenUpOnlyOnRequest") {

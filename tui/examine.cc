@@ -130,6 +130,37 @@ std::optional<Proposal> PlanOnBase(const Examined& newer, const Examined& base,
   return proposal;
 }
 
+// Adds the records of a backup, or of the disk `other`, to the member's own repair. Returns false
+// if that does not reduce its loss.
+bool ProposeMerge(Examined& examined, const std::string& from, const std::optional<Place>& other,
+                  const RequestFor& request_for, session::Observer& observer) {
+  if (!examined.proposal || examined.proposal->outcome.backup) return false;
+  const etcd::Plan& before = *examined.proposal->outcome.plan;
+  if (!before.loss.unproven || (!before.supplied.empty() && before.loss.has_upper_bound()))
+    return false;
+  session::Request request = request_for(examined.place);
+  request.command = session::Command::kPlan;
+  request.change.options = examined.proposal->change.options;
+  request.change.backup.from = from;
+  request.change.backup.merge = request.diagnose = request.reads_keys = true;
+  session::Outcome outcome;
+  if (!(other ? RunOnBase(request, request_for(*other), observer, outcome)
+              : session::Run(request, observer, outcome)))
+    return false;
+  const etcd::Plan& after = *outcome.plan;
+  const bool is_better = after.loss.none() ||
+                         (after.loss.has_upper_bound() && !before.loss.has_upper_bound()) ||
+                         (before.supplied.empty() && !after.supplied.empty());
+  if (!is_better) return false;
+  if (outcome.summary) {
+    examined.data.keys = outcome.summary->keys;
+    examined.data.repair_loss = outcome.summary->repair_loss;
+  }
+  examined.proposal = MakeProposal(request.change, std::move(outcome));
+  examined.proposal->base = other;
+  return true;
+}
+
 // Where the comparison finds an intact database for a corrupt member's WAL, that is the repair.
 void ProposeBases(std::vector<Examined>& all, const RequestFor& request_for,
                   session::Observer& observer) {
@@ -195,10 +226,14 @@ void WeighBackups(Examined& examined, const RequestFor& request_for, session::Ob
       examined.backups.size() == 1 || std::ranges::count_if(ways, may_be_latest) == 1;
 
   const auto& own = examined.proposal;
-  if (own ? own->base || own->outcome.nothing_to_do() : !IsBeyondRepair(examined)) return;
+  if (own ? own->outcome.backup || own->outcome.nothing_to_do() : !IsBeyondRepair(examined)) return;
   for (const etcd::WayOut& way : ways) {
     if (way.kind == etcd::WayOut::Kind::kRepair || way.gives_up_objects) return;
     if (!way.is_related) continue;
+    if (way.kind == etcd::WayOut::Kind::kMerge) {
+      if (ProposeMerge(examined, way.source, std::nullopt, request_for, observer)) return;
+      continue;
+    }
     const session::Request request = RequestToRestore(examined, way.source, request_for);
     session::Outcome outcome;
     if (!session::Run(request, observer, outcome) || outcome.apply_refusal) continue;
@@ -271,6 +306,11 @@ std::vector<Examined> Examine(const std::vector<Place>& places, const RequestFor
   for (Examined& examined : all) examined.data.is_beyond_repair = IsBeyondRepair(examined);
   ProposeBases(all, request_for, observer);
   for (Examined& examined : all) {
+    for (const Examined& other : all) {
+      if (&other == &examined || !other.has_data() || !session::MayBeOneCluster(examined, other))
+        continue;
+      (void)ProposeMerge(examined, other.place.Name(), other.place, request_for, observer);
+    }
     for (const FoundBackup& found : backups) {
       if (!compat::Contains(examined.backups, found)) examined.backups.push_back(found);
     }

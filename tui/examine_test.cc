@@ -48,6 +48,16 @@ TEST_CASE("TheWizardOrdersBackupsByContentAndProposesOneThatLosesLess") {
   CHECK(examine("newer").empty());
   CHECK(examine("older") == disk + ":/newer.db");
   CHECK(examine("newer-corrupt") == disk + ":/newer.db");
+
+  // The WAL does not reach back to this backup, and a restore would lose the newer keys.
+  testing::MakeVariant("newer-corrupt-gap", root / "gap");
+  session::Observer silent;
+  const Examined merged =
+      Examine({{root / "gap", "", ""}}, request_for, silent, {backups.front()}).at(0);
+  REQUIRE(merged.proposal);
+  CHECK(merged.proposal->change.backup.merge);
+  CHECK(merged.proposal->outcome.plan->supplied.starts_with("every object: "));
+  CHECK(merged.proposal->outcome.plan->loss.none());
 }
 
 }  // namespace

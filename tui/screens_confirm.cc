@@ -66,7 +66,9 @@ void SayRiskAfterComparison(const Model& model, Page& page) {
 void SayWhatIsKept(const Model& model, Page& page) {
   const session::Outcome& outcome = model.proposal->outcome;
   const etcd::Plan& plan = *outcome.plan;
-  if (const auto& base = model.proposal->base) {
+  if (model.proposal->change.backup.merge) {
+    if (!plan.supplied.empty()) page.Say(Labelled("Kept", plan.supplied, Style::kGood));
+  } else if (const auto& base = model.proposal->base) {
     page.Say(
         Labelled("Database", fmt::format("is copied from {}, which stays as it is", base->Name())));
   } else if (outcome.backup) {
@@ -278,6 +280,10 @@ std::string DescribeRepair(const Proposal& proposal) {
   const std::string compacts = plan.compaction ? " and compact it" : "";
   if (plan.nothing_to_do() && proposal.outcome.prepares_disk()) {
     return fmt::format("make the disk of {} bootable", name);
+  }
+  if (proposal.change.backup.merge) {
+    return fmt::format("recover {} with records from {}{}", name, proposal.change.backup.from,
+                       compacts);
   }
   if (proposal.base) {
     return fmt::format("recover {} with the intact database of {}{}", name, proposal.base->Name(),

@@ -35,7 +35,7 @@ bool Applies(const session::Option& option, const PlanForm& form) {
     return false;
   }
   if (option.field.starts_with("backup.")) {
-    return form.restores_backup &&
+    return form.restores_backup && option.name != "merge" &&
            (!option.field.starts_with("backup.store-") || store::IsStore(change.backup.from));
   }
   // The repair was chosen before, and a loss is accepted on the Confirm screen.

@@ -157,8 +157,24 @@ Detected NoData(const Situation& s) {
 
 Detected DatabaseCorrupt(const Situation& s) {
   const Corruption& found = s.data.corruption;
-  return Corrupt(s, found.database,
-                 found.is_database_missing ? "its database is missing" : "its database is corrupt");
+  if (found.database.empty() || !found.is_served || s.Logs("database-corrupt")) {
+    return Corrupt(
+        s, found.database,
+        found.is_database_missing ? "its database is missing" : "its database is corrupt");
+  }
+  Cause cause{
+      .summary = fmt::format("etcd on {} may serve wrong data: its database is corrupt.", s.name),
+      .evidence = found.database};
+  if (found.zeroed_key.empty() || s.voters > 1 || s.home != nullptr || !found.wal.empty())
+    return WithRepair(s, std::move(cause));
+  // A repair has already done what it can.
+  if (!s.process.is_running) cause.steps = s.commands.start;
+  cause.steps.push_back(
+      {.sentence = "overwrite or delete that key; this finds its value in a backup",
+       .command = fmt::format("etcd-rescue deleted --prefix {} --older --from BACKUP",
+                              ShellWord(found.zeroed_key)),
+       .action = Action::kLook});
+  return cause;
 }
 
 Detected DatabaseBehindSnapshot(const Situation& s) {

@@ -194,6 +194,7 @@ Diagnosis Diagnose(const Observations& observations) {
   diagnosis.serves = situation.serves;
   diagnosis.checked = observations.checked;
   diagnosis.unchecked = observations.unchecked;
+  diagnosis.confirmed_values = observations.data.confirmed_values;
   for (const Row& row : AllRows()) {
     auto cause = IsAsked(row, diagnosis.causes) ? row.detect(situation) : std::nullopt;
     if (!cause) continue;
@@ -274,6 +275,8 @@ nlohmann::json ToJson(const Diagnosis& diagnosis) {
       {"checked", diagnosis.checked},      {"unchecked", diagnosis.unchecked}};
   if (!first.question.empty()) document["question"] = first.question;
   if (!first.if_yes.empty()) document["if_yes"] = rescue::ToJson(first.if_yes);
+  if (!diagnosis.confirmed_values.empty())
+    document["confirmed_values"] = diagnosis.confirmed_values;
   if (!diagnosis.launch.empty()) document["launch"] = diagnosis.launch;
   if (!diagnosis.data.empty()) document["data"] = diagnosis.data;
   if (diagnosis.report) document["member_data"] = ToJson(*diagnosis.report);

@@ -51,6 +51,7 @@ struct Diagnosis {
   bool serves = false;                 // it is proven that this member has a leader
   std::vector<std::string> checked;
   std::vector<std::string> unchecked;
+  std::string confirmed_values;  // empty unless the database was checked
 
   const Cause& first() const { return causes.front(); }
   bool is_healthy() const { return first().cure == Cure::kNone; }

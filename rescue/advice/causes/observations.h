@@ -73,8 +73,10 @@ struct Corruption {
   std::string behind_snapshot;
   bool is_database_missing = false;
   bool is_wal_missing = false;
-  bool is_wal_older = false;  // than the database, and otherwise intact
-  bool skips_writes = false;  // the WAL ends below the database's consistent index
+  bool is_wal_older = false;    // than the database, and otherwise intact
+  bool skips_writes = false;    // the WAL ends below the database's consistent index
+  bool is_served = false;       // etcd does not notice what is corrupt in the database
+  std::string zeroed_key = {};  // as in etcd::Recovery
 
   bool any() const { return !database.empty() || !wal.empty() || !behind_snapshot.empty(); }
 };
@@ -113,6 +115,7 @@ struct Data {
   std::vector<std::uint64_t> hidden_learners;
   std::string newer_history;  // a sign that newer data was here before
   bool is_database_checked = false;
+  std::string confirmed_values;  // by that check, for people
   Corruption corruption;
   Alarms alarms;
   UpgradeObstacles upgrade;

@@ -355,6 +355,34 @@ constexpr OtherMessage kOtherMessages[] = {
       "The file to restore is truncated or compressed, or is a copy of `member/snap/db`."},
      "To see what is wrong with the file and whether it can be restored, run:\n    etcd-rescue "
      "plan /var/lib/etcd --from FILE"},
+    {"The API server cannot read an object",
+     {"no matching prefix found",
+      "The object is encrypted with a provider that the API server's configuration lacks."},
+     "etcd is healthy, but the API server is not ready, or cannot list a resource. "
+     "[`check`](check.md#corrupt-and-unreadable-objects) names the objects, and prints the fix:\n  "
+     "  etcd-rescue check --from BACKUP"},
+    // A row without a title adds a message to the one before it.
+    {"",
+     {"no matching key was found for the provided ... transformer",
+      "The configuration has the provider, but not the key."},
+     ""},
+    {"",
+     {"identity transformer tried to read encrypted data",
+      "The API server has no encryption configuration, or one without the key."},
+     ""},
+    {"",
+     {"unable to transform key ... invalid padding on input",
+      "The key has the right name but another secret, or the value is corrupt."},
+     ""},
+    {"",
+     {"proto: illegal wireType N",
+      "A value is corrupt. Other forms are `proto: wrong wireType`, `illegal tag`, `unexpected "
+      "EOF` and `invalid character`."},
+     ""},
+    {"", {"StorageError: corrupt object", "A value does not decode or decrypt."}, ""},
+    {"",
+     {"informer-sync failed", "The API server cannot list a resource, so `/readyz` fails."},
+     ""},
     {"K3s or RKE2 has the wrong token",
      {"bootstrap data already found and encrypted with different token",
       "K3s or RKE2 was started with a token that differs from the one that encrypted its bootstrap "

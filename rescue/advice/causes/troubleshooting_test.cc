@@ -49,8 +49,9 @@ std::string MakePage() {
     for (const Message& message : row.messages) page += Item(message);
   }
   for (const OtherMessage& other : OtherMessages()) {
-    page +=
-        fmt::format("\n## {}\n{}\n{}", other.title, Paragraphs(other.advice), Item(other.message));
+    if (!other.title.empty())
+      page += fmt::format("\n## {}\n{}\n", other.title, Paragraphs(other.advice));
+    page += Item(other.message);
   }
   return page;
 }

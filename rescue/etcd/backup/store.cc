@@ -273,6 +273,16 @@ bool MadeBefore(const StoreObject& one, const StoreObject& other) {
   return order(one) < order(other);
 }
 
+std::vector<StoreObject> ChooseOlderSnapshots(const Store& store, std::string_view newest) {
+  std::vector<StoreObject> older;
+  for (const StoreObject& object : store.objects | std::views::reverse) {
+    if (object.name.kind != ObjectKind::kFull || object.path == newest) continue;
+    if (older.size() == 2) older.pop_back();
+    older.push_back(object);
+  }
+  return older;
+}
+
 std::string NameBelow(std::string_view named, std::string_view root, std::string_view path) {
   if (named.empty()) return std::string(path);
   if (!root.empty()) path.remove_prefix(std::min(root.size() + 1, path.size()));

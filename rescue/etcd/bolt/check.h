@@ -7,6 +7,8 @@
 // instead of a minute and a half.
 #pragma once
 
+#include <map>
+
 #include "rescue/common/base/base.h"
 #include "rescue/common/base/file.h"
 #include "rescue/etcd/bolt/database.h"
@@ -46,8 +48,9 @@ struct UnreadableRecord {
 struct RecordRules {
   // Of the bucket that holds almost everything. Called for each record of every leaf while the file
   // is read, also for old ones, so it has to be fast; what it refuses is judged again by `problem`.
+  // If the owner can read it all the same, its page has a flaw.
   std::string_view large_bucket;
-  bool (*is_readable)(ByteView key, ByteView value) = nullptr;
+  bool (*is_sound)(ByteView key, ByteView value) = nullptr;
   // Why the owner cannot read it; empty when it can.
   std::string (*problem)(std::string_view bucket, ByteView key, ByteView value) = nullptr;
 };
@@ -78,6 +81,9 @@ struct CheckReport {
   // Of CheckOptions::records, at most max_problems; all are counted. No problem of a page.
   std::vector<UnreadableRecord> unreadable;
   std::uint64_t unreadable_count = 0;
+  // Damage in the large bucket that neither bbolt nor the owner notices, by page: hidden elements, and
+  // records that contradict themselves. At most max_problems.
+  std::map<std::uint64_t, std::string> flaws;
   // Leaves in use whose overflow pages may hold old content (JudgeValue), at most CheckOptions::max_problems.
   // Only with CheckOptions::records.
   std::vector<std::uint64_t> odd_overflows;

@@ -205,6 +205,7 @@ class Surveyor {
         [&](std::uint64_t at, std::uint32_t size) { return ByteView(bytes.data() + at, size); });
     if (scan.damage != PageDamage::kNone) return;
     if (scan.has_buckets) summary.flags |= PageSummary::kHasBuckets;
+    if (ImpliedCount(info, bytes) > info.count) summary.flags |= PageSummary::kHidesElements;
     if (info.is_leaf()) {
       summary.kind = PageKind::kLeaf;
       if (AllReadable(info, elements, bytes)) {
@@ -235,7 +236,7 @@ class Surveyor {
       const Element element = DecodeElement(elements, i, /*is_leaf=*/true);
       const ByteView key(bytes.data() + element.key_at, element.key_size);
       const ByteView value(bytes.data() + element.value_at(), element.value_size);
-      if (!options_.records->is_readable(key, value)) return false;
+      if (!options_.records->is_sound(key, value)) return false;
     }
     return true;
   }

@@ -69,8 +69,9 @@ struct PageSummary {
   static constexpr std::uint8_t kUsed = 1;        // by the tree, a meta page or the freelist
   static constexpr std::uint8_t kListedFree = 2;  // in the stored freelist
   static constexpr std::uint8_t kHasBuckets = 4;
-  static constexpr std::uint8_t kReadable = 8;      // all records, by RecordRules::is_readable
-  static constexpr std::uint8_t kOddOverflow = 16;  // JudgeValue doubts one of its values
+  static constexpr std::uint8_t kReadable = 8;        // all records, by RecordRules::is_sound
+  static constexpr std::uint8_t kOddOverflow = 16;    // JudgeValue doubts one of its values
+  static constexpr std::uint8_t kHidesElements = 32;  // by ImpliedCount
 
   std::uint32_t overflow = 0;
   std::uint16_t count = 0;

@@ -195,7 +195,6 @@ TEST_CASE("Damage inside a page is named with its element") {
   damaged([](LeafElement& e) { e.value_size = 41; }, "element 5: extends outside");
   damaged([](LeafElement& e) { e.value_size = 0x7ffffffe; }, "element 4: extends outside");
   damaged([](LeafElement& e) { e.value_size = 0xffffffff; }, "element 4: value is longer");
-  damaged([](LeafElement& e) { e.flags = 2; }, "element 4: invalid flags");
 
   Small unsorted;
   unsorted.file.KeyByte(3, 4) = std::byte{'j'};

@@ -42,6 +42,15 @@ PageDamage CheckHeader(const PageInfo& info, std::uint64_t page, std::uint64_t h
   return PageDamage::kNone;
 }
 
+std::uint16_t ImpliedCount(const PageInfo& info, ByteView bytes) {
+  if (bytes.size() < sizeof(PageHeader) + kElementSize) return info.count;
+  const Element first = DecodeElement(bytes.subspan(sizeof(PageHeader)), 0, info.is_leaf());
+  const std::uint64_t table = first.key_at - sizeof(PageHeader);
+  const bool fits = table > 0 && table % kElementSize == 0 && first.key_at <= bytes.size() &&
+                    table / kElementSize <= UINT16_MAX;
+  return fits ? static_cast<std::uint16_t>(table / kElementSize) : info.count;
+}
+
 std::string DescribeDamage(const PageInfo& info, PageDamage damage, std::uint32_t element) {
   switch (damage) {
     case PageDamage::kNone:
@@ -65,8 +74,6 @@ std::string DescribeDamage(const PageInfo& info, PageDamage damage, std::uint32_
       return fmt::format("element {}: key is empty or longer than {} bytes", element, kMaxKeySize);
     case PageDamage::kValueSize:
       return fmt::format("element {}: value is longer than {} bytes", element, kMaxValueSize);
-    case PageDamage::kElementFlags:
-      return fmt::format("element {}: invalid flags (neither a key nor a bucket)", element);
     case PageDamage::kBounds:
       return fmt::format("element {}: extends outside the page or overlaps another element",
                          element);

@@ -18,7 +18,6 @@ enum class PageDamage : std::uint8_t {
   kElementTable,    // more elements than fit
   kKeySize,         // empty, or longer than bbolt writes
   kValueSize,       // longer than bbolt writes
-  kElementFlags,    // neither key nor bucket
   kBounds,          // key or value outside of the page, or over another element
   kOrder,           // key not above the one before it
   kBucketInInline,  // an inline bucket holds a bucket
@@ -94,7 +93,7 @@ inline Element DecodeElement(ByteView table, std::uint32_t index, bool is_leaf) 
   if (is_leaf) {
     LeafElement leaf;
     std::memcpy(&leaf, table.data() + at, sizeof(leaf));
-    element.is_bucket = leaf.flags == kBucketElement;
+    element.is_bucket = (leaf.flags & kBucketElement) != 0;  // bbolt ignores the other bits
     element.key_at = sizeof(PageHeader) + at + leaf.position;
     element.key_size = leaf.key_size;
     element.value_size = leaf.value_size;
@@ -107,6 +106,10 @@ inline Element DecodeElement(ByteView table, std::uint32_t index, bool is_leaf) 
   }
   return element;
 }
+
+// bbolt writes the first key directly after the elements, so its position repeats their number.
+// Returns that number, or the header's if the position fits none. `bytes` begin with the page.
+std::uint16_t ImpliedCount(const PageInfo& info, ByteView bytes);
 
 // Every element in bounds, none over another, keys strictly ascending. `table` holds the elements
 // of the header, `key_at(offset, size)` gives the bytes of a key that lies within the extent; its
@@ -133,14 +136,7 @@ ElementScan ScanElements(const PageInfo& info, ByteView table, std::uint64_t ext
     const std::uint64_t end = element.value_at() + element.value_size;
     if (element.key_at < floor || end > extent) return damaged(PageDamage::kBounds, i);
     floor = end;
-    if (is_leaf) {
-      std::uint32_t flags = 0;
-      std::memcpy(&flags, table.data() + i * kElementSize, sizeof(flags));
-      if (flags != 0) {
-        if (!element.is_bucket) return damaged(PageDamage::kElementFlags, i);
-        scan.has_buckets = true;
-      }
-    }
+    if (element.is_bucket) scan.has_buckets = true;
     const ByteView key = key_at(element.key_at, element.key_size);
     if (i == 0) {
       scan.first = key;

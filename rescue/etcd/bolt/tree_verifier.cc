@@ -31,6 +31,7 @@ struct BucketWalk {
 struct NodeSummary {
   bool is_leaf = false;
   bool has_buckets = false;
+  bool hides_elements = false;
   std::uint32_t count = 0;
   std::uint32_t overflow = 0;
   std::uint64_t first_hash = 0;              // when count > 0
@@ -124,6 +125,7 @@ class TreeVerifier {
     NodeSummary node;
     node.is_leaf = summary.kind == PageKind::kLeaf;
     node.has_buckets = (summary.flags & PageSummary::kHasBuckets) != 0;
+    node.hides_elements = (summary.flags & PageSummary::kHidesElements) != 0;
     node.count = summary.count;
     node.overflow = summary.overflow;
     if (node.is_leaf) {
@@ -171,6 +173,7 @@ class TreeVerifier {
     NodeSummary node;
     node.is_leaf = loaded.is_leaf();
     node.has_buckets = loaded.has_buckets();
+    node.hides_elements = ImpliedCount(loaded.info(), loaded.held()) > loaded.count();
     node.count = loaded.count();
     node.overflow = loaded.info().overflow;
     if (node.count == 0) return node;
@@ -199,6 +202,8 @@ class TreeVerifier {
     ++(node.is_leaf ? statistics.leaf_pages : statistics.branch_pages);
     statistics.overflow_pages += node.overflow;
     statistics.depth = std::max(statistics.depth, static_cast<std::uint64_t>(place.depth) + 1);
+    if (node.hides_elements && IsLargeBucket(walk.path))
+      Flaw(page, "its header counts fewer elements than it holds");
     if (node.count == 0) {
       if (place.depth == 0) return;  // an empty bucket
       Problem(ProblemKind::kReference, page,
@@ -216,10 +221,18 @@ class TreeVerifier {
     if (options_.records != nullptr) VerifyRecordsOf(page, place, walk);
   }
 
+  bool IsLargeBucket(std::string_view path) const {
+    return options_.records != nullptr && path == options_.records->large_bucket;
+  }
+
+  void Flaw(std::uint64_t page, std::string_view reason) {
+    if (report_.flaws.size() < options_.max_problems) report_.flaws.emplace(page, reason);
+  }
+
   // The survey has read those of the large bucket; there are few others.
   void VerifyRecordsOf(std::uint64_t page, const Place& place, const BucketWalk& walk) {
     const bool was_read = (table_[page].flags & PageSummary::kReadable) != 0;
-    if (was_read && walk.path == options_.records->large_bucket) return;
+    if (was_read && IsLargeBucket(walk.path)) return;
     const auto loaded = LoadedPage::Load(file_, meta_, page);
     if (!loaded) return Problem(ProblemKind::kPage, page, loaded.error().message, place, walk);
     if (const auto read = VerifyRecords(*loaded, walk.path); !read) {
@@ -235,6 +248,9 @@ class TreeVerifier {
       ASSIGN_OR_RETURN(const ByteView key, page.Key(i, key_scratch));
       ASSIGN_OR_RETURN(const ByteView value, page.Value(i, value_scratch));
       std::string reason = options_.records->problem(bucket, key, value);
+      const bool may_have_flaw = reason.empty() && page.info().id != 0 && IsLargeBucket(bucket);
+      if (may_have_flaw && !options_.records->is_sound(key, value))
+        Flaw(page.info().id, "one of its records contradicts itself");
       if (reason.empty() || ++report_.unreadable_count > options_.max_problems) continue;
       report_.unreadable.push_back({bucket, ToBytes(key), std::move(reason)});
     }

@@ -44,6 +44,20 @@ std::string DescribeNamespaces(const KeySet& keys) {
   return fmt::format(" ({} of the {} in {})", inside, keys.count, places);
 }
 
+std::string ListGroups(const KeySet& keys, const GroupCounts& groups) {
+  std::vector<std::string> parts;
+  std::uint64_t rest = keys.count;
+  for (const auto& [group, count] : groups | std::views::take(kGroupsShown)) {
+    parts.push_back(fmt::format("{} {}", count,
+                                group.resource.empty()
+                                    ? "under " + group.place
+                                    : kubernetes::KindOfResource(group.resource, count != 1)));
+    rest -= count;
+  }
+  if (rest > 0) parts.push_back(fmt::format("{} more", rest));
+  return JoinWithAnd(parts) + DescribeNamespaces(keys);
+}
+
 // "6 objects: 4 Secrets and 2 Deployments in shop". `qualifier` follows the noun.
 std::string DescribeKeys(const KeySet& keys, std::string_view qualifier = {}) {
   GroupCounts groups = MergeGroups(keys, /*by_first_directory=*/false);
@@ -57,17 +71,7 @@ std::string DescribeKeys(const KeySet& keys, std::string_view qualifier = {}) {
   if (!are_objects && groups[0].second == keys.count) {
     return fmt::format("{} under {}{}", total, groups[0].first.place, qualifier);
   }
-  std::vector<std::string> parts;
-  std::uint64_t rest = keys.count;
-  for (const auto& [group, count] : groups | std::views::take(kGroupsShown)) {
-    parts.push_back(fmt::format("{} {}", count,
-                                group.resource.empty()
-                                    ? "under " + group.place
-                                    : kubernetes::KindOfResource(group.resource, count != 1)));
-    rest -= count;
-  }
-  if (rest > 0) parts.push_back(fmt::format("{} more", rest));
-  return fmt::format("{}{}: {}{}", total, qualifier, JoinWithAnd(parts), DescribeNamespaces(keys));
+  return fmt::format("{}{}: {}", total, qualifier, ListGroups(keys, groups));
 }
 
 // ", which m0 may have deleted"
@@ -78,6 +82,10 @@ std::string DescribeDoubt(const KeySet& keys, std::string_view kept, std::string
 }
 
 }  // namespace
+
+std::string DescribeKinds(const KeySet& keys) {
+  return ListGroups(keys, MergeGroups(keys, /*by_first_directory=*/false));
+}
 
 std::string Describe(const WriteCount& writes) {
   const auto counted = [](std::uint64_t count) { return Plural(count, "# write", "# writes"); };

@@ -15,6 +15,9 @@ std::string Describe(const WriteCount& writes);
 std::string DescribeLoss(const OwnPart& lost, std::string_view kept,
                          const std::vector<std::string>& holders = {});
 
+// "4 Secrets and 2 Deployments in shop"
+std::string DescribeKinds(const KeySet& keys);
+
 // "keeping m0 loses 6 objects: ...", or "keeping m1 undoes the restore".
 std::string DescribeChoice(std::string_view kept, const OwnPart& lost);
 

@@ -52,12 +52,19 @@ WayOut WayFrom(const OtherSource& source) {
 }  // namespace
 
 std::string_view Name(WayOut::Kind kind) {
-  return WordFor(kind, {"repair", "repair-on-base", "restore"});
+  return WordFor(kind, {"repair", "repair-on-base", "restore", "merge"});
 }
 
 std::vector<WayOut> ListWaysOut(const std::optional<OwnRepair>& repair,
                                 std::span<const OtherSource> sources) {
   std::vector<WayOut> ways;
+  for (const OtherSource& source : sources) {
+    if (!source.merge) continue;
+    WayOut& way = ways.emplace_back(WayByRepair(*source.merge, sources));
+    way.kind = WayOut::Kind::kMerge;
+    way.source = source.label;
+    way.supplied = source.merge->supplied;
+  }
   if (repair) ways.push_back(WayByRepair(*repair, sources));
   std::ranges::transform(sources, std::back_inserter(ways), WayFrom);
   std::ranges::stable_sort(ways, {}, [](const WayOut& way) {

@@ -46,7 +46,8 @@ struct LogTail {
 struct Recovery {
   enum class Method { kNone, kPreviousCommit, kPageScan };
   Method method = Method::kNone;
-  std::string cause;  // what is wrong with the newest commit; empty if nothing is
+  std::string cause;      // what is wrong with the newest commit; empty if nothing is
+  bool is_fatal = false;  // etcd exits on that
   std::optional<bolt::CheckReport> original_check;
   std::uint64_t applied_index = 0;  // the consistent index of the newest commit, if it is readable
   // The database is not corrupt, and only lacks the writes that follow a corrupt part of the WAL.
@@ -54,6 +55,8 @@ struct Recovery {
   // The database is sound, so the WAL is read from the end of a hole in its applied entries.
   bool resumes_wal = false;
   DatabaseLoss loss;
+  std::optional<SupplementUse> supplement;
+  std::string zeroed_key;  // An earlier rescue has overwritten a sector of its value with zeros.
 
   bool is_corrupt() const { return !cause.empty() && !is_only_behind; }
   bool is_lossless() const { return loss.none(); }
@@ -87,6 +90,7 @@ struct Findings {
   // Of the files, if these findings may be used again as long as that stays the same.
   std::optional<DataVersion> version;
   std::shared_ptr<const KeptPages> kept_pages;
+  std::string supplement_label;  // of InspectOptions::supplement
 
   // What could not be read: everything below may be wrong. Only where that was asked for
   // (InspectOptions::partial).
@@ -120,6 +124,8 @@ struct Findings {
   std::optional<HistoryVerdict> history;
   std::vector<Mismatch> mismatches;           // between the two; not in a quick inspection
   std::optional<FullReplay> full_replay;      // of a short WAL, if all pages were checked
+  std::set<std::string> torn_values;          // their keys (overflow_check.h)
+  std::uint64_t confirmed_revisions = 0;      // whose values are the same in the WAL
   std::vector<ConfChangeAt> conf_changes;     // the whole log's, ascending index
   std::vector<PublishedAt> published;         // the whole log's, ascending index
   std::vector<Alarm> applied_alarms;          // that were set at the consistent index
@@ -188,8 +194,21 @@ bool IsWalOlder(const Findings& findings);
 // For a database that has applied entries after the last one that etcd can read.
 std::string DescribeOlderWal(const Findings& findings);
 
-// Returns why the database's structure is corrupt, or an empty string.
+// The symptoms of a corrupt database, of a running or a stopped member (symptoms.cc). Each returns the
+// first one, or an empty string.
 std::string FindCorruptStructure(const Findings& findings);
+std::string FindWrongContent(const Findings& findings);
+
+// Returns true if the database has damage on which etcd exits.
+bool HasFatalDamage(const Findings& findings);
+
+// Sets all findings that compare the database, which is `file`, with the WAL. Without `is_thorough`
+// that is only `history`. Corrupt pages are no error.
+Status CompareWithWal(const FileView& data, const ReadableFile& file, bool is_thorough,
+                      bool replays_wal, Findings& findings);
+
+// Says which values the WAL has confirmed, for people.
+std::string DescribeConfirmedValues(const Findings& findings);
 
 // 3005 of "3.5.0"; 0 of what is no version.
 unsigned MinorOf(const std::string& version);
@@ -204,6 +223,13 @@ inline constexpr std::string_view kLogDirectory = "member/wal";
 // The last old segment while a restore is under way: a number that no log gets to, so that no etcd
 // starts (replace_wal.cc). Left behind by an interruption.
 inline constexpr std::string_view kGuardPath = "member/wal/ffffffffffffffff-ffffffffffffffff.wal";
+
+// A backup or another member's database, which may have records that a corrupt database lacks.
+struct Supplement {
+  std::string label;  // identifies it; empty if there is none
+  std::string name;   // "the backup of 24 December"
+  std::function<Result<std::unique_ptr<ReadableFile>>()> open;
+};
 
 struct InspectOptions {
   // Check every page of the backend; without it only the pages are looked at that are needed.
@@ -222,6 +248,7 @@ struct InspectOptions {
   // since then is not read again.
   const Findings* earlier = nullptr;
   bool keeps_pages = false;  // see kept_pages.h
+  Supplement supplement = {};
 };
 
 // `data` is rooted at the data directory. Missing or damaged parts are findings, not errors; fails

@@ -24,13 +24,12 @@ bool CanReplayWholeWal(const Findings& findings) {
   return bytes <= kLongestFullReplay && findings.backend->latest.main <= requests + 1;
 }
 
-Result<HeldRecords> ReadAllRecords(const FileView& data, const Findings& findings) {
+Result<HeldRecords> ReadAllRecords(const ReadableFile& file, const Findings& findings) {
   HeldRecords held;
   held.may_lack = [compacted = findings.backend->compacted](std::uint64_t revision) {
     return revision <= compacted;
   };
-  ASSIGN_OR_RETURN(const auto file, data.Open(findings.backend_path));
-  ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(*file));
+  ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(file));
   const Status read = ForEachKeyRecord(database, [&](const KeyRecord& record) {
     if (!record.key.empty()) held.records.push_back(HeldOf(record));
     return true;
@@ -41,9 +40,12 @@ Result<HeldRecords> ReadAllRecords(const FileView& data, const Findings& finding
 
 }  // namespace
 
-Result<std::optional<FullReplay>> ReplayWholeWal(const FileView& data, const Findings& findings) {
+Result<std::optional<FullReplay>> ReplayWholeWal(const FileView& data, const Findings& findings,
+                                                 const ReadableFile* database) {
   if (!CanReplayWholeWal(findings)) return std::nullopt;
-  ASSIGN_OR_RETURN(const HeldRecords held, ReadAllRecords(data, findings));
+  ASSIGN_OR_RETURN(const auto file, data.Open(findings.backend_path));
+  ASSIGN_OR_RETURN(const HeldRecords held,
+                   ReadAllRecords(database != nullptr ? *database : *file, findings));
   ASSIGN_OR_RETURN(auto wal, WalInterpreter::Open(data, *findings.log, {.held = &held}));
   FullReplay replay{.is_complete = true, .is_reproducible = true};
   std::uint64_t revision = 1;

@@ -17,7 +17,8 @@ struct FullReplay {
 };
 
 // Returns nullopt if the WAL is long, or is not where all of the database came from. `data` is what
-// the findings were made from.
-Result<std::optional<FullReplay>> ReplayWholeWal(const FileView& data, const Findings& findings);
+// the findings were made from. `database` is read instead of its database file.
+Result<std::optional<FullReplay>> ReplayWholeWal(const FileView& data, const Findings& findings,
+                                                 const ReadableFile* database = nullptr);
 
 }  // namespace rescue::etcd

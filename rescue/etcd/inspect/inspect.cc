@@ -12,6 +12,7 @@
 #include "rescue/etcd/inspect/lease_renewal.h"
 #include "rescue/etcd/inspect/read_progress.h"
 #include "rescue/etcd/inspect/recovery.h"
+#include "rescue/etcd/inspect/zeroed_sectors.h"
 #include "rescue/etcd/mvcc/bump.h"
 #include "rescue/etcd/mvcc/record_check.h"
 
@@ -19,11 +20,6 @@ namespace rescue::etcd {
 namespace {
 
 constexpr std::size_t kMostProblems = 1000;
-
-// How much of the WAL is compared with the database. etcd commits after 10,000 changes at the
-// latest (--backend-batch-limit).
-constexpr WindowLimits kQuickComparison{2000, 4 * kMiB};
-constexpr WindowLimits kFullComparison{10'000, 16 * kMiB};
 
 // What was found, or why nothing was.
 template <typename T>
@@ -174,58 +170,17 @@ void CheckNewestSnapshot(Findings& findings) {
   }
 }
 
-// One alignment serves both comparisons.
-Status CompareWithWal(const FileView& data, const ReadableFile& file, bool is_thorough,
-                      Findings& findings) {
-  const raftlog::Log& log = *findings.log;
-  ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(file));
-  ASSIGN_OR_RETURN(const Alignment alignment,
-                   Align(data, log, database, findings.ConsistentIndex(),
-                         is_thorough ? kFullComparison : kQuickComparison));
-  ASSIGN_OR_RETURN(findings.history, CompareHistory(data, log, database, alignment));
-  if (!is_thorough) return {};
-  ASSIGN_OR_RETURN(findings.mismatches,
-                   CheckAgainstWal(log, database, *findings.backend, alignment));
-  return {};
-}
-
 Status CompareWithBackend(const FileView& data, const InspectOptions& options, Findings& findings) {
   if (!findings.log || !findings.backend) return {};
   ASSIGN_OR_RETURN(auto file, data.Open(findings.backend_path));
   PageKeeper keeper(std::move(file),
                     options.earlier != nullptr ? options.earlier->kept_pages : nullptr,
                     options.keeps_pages);
-  const Status compared =
-      CompareWithWal(data, keeper, options.recover.value_or(options.check_backend), findings);
+  RETURN_IF_ERROR(CompareWithWal(data, keeper, options.recover.value_or(options.check_backend),
+                                 findings.check && FindCorruptStructure(findings).empty(),
+                                 findings));
   findings.kept_pages = keeper.TakePages();
-  // Corrupt pages are reported elsewhere.
-  if (!compared && compared.error().kind != ErrorKind::kDataDamaged) return compared;
-  if (findings.check && FindCorruptStructure(findings).empty() && !LogIsForeign(findings)) {
-    ASSIGN_OR_RETURN(findings.full_replay, ReplayWholeWal(data, findings));
-  }
   return {};
-}
-
-// If etcd has skipped a write, it then rejects each transaction that names that revision. A single
-// unknown revision may be a client's mistake.
-void LookForSkippedWrites(Findings& findings) {
-  if (!findings.history || findings.history->answer == Continuity::kDiffers) return;
-  const HistoryVerdict& history = *findings.history;
-  auto& replay = findings.full_replay;
-  const bool skipped = history.missing > 0 || history.unseen > 1;
-  if (!skipped || (replay && replay->is_reproducible) || !findings.newer_past.empty()) return;
-  // An earlier rescue has reported them.
-  if (history.newest_misfit <= LastEntryBeforeRescue(*findings.log)) return;
-  if (replay && replay->changed == 0) {
-    replay->changed = history.missing + history.unseen;
-    return;
-  }
-  findings.has_skipped = true;
-  findings.newer_past = fmt::format(
-      "recent writes are missing: {} in the WAL {} not match the database. Prefer another member "
-      "or a backup",
-      Plural(history.missing + history.unseen, "# request", "# requests"),
-      Plural(history.missing + history.unseen, "does", "do"));
 }
 
 // The file may be a copy that was cut off, or a power cut has lost its new length.
@@ -287,6 +242,7 @@ Result<Findings> InspectFiles(const FileView& data, const FileView& unwatched,
   }
   Findings findings;
   findings.node = options.node;
+  findings.supplement_label = options.supplement.label;
   findings.recovery = std::move(recovery);
   findings.backend_path = kBackendPath;
   Keep(ReadBackend(data, kBackendPath), findings.backend, findings.backend_error);
@@ -307,7 +263,7 @@ Result<Findings> InspectFiles(const FileView& data, const FileView& unwatched,
   CheckNewestSnapshot(findings);
   if (findings.log) RETURN_IF_ERROR(InspectEntries(data, findings));
   RETURN_IF_ERROR(CompareWithBackend(data, options, findings));
-  LookForSkippedWrites(findings);
+
   RETURN_IF_ERROR(MeasureMissingBytes(data, findings));
   return findings;
 }
@@ -348,7 +304,7 @@ Result<Findings> InspectAndRecover(const FileView& data, const FileView& unwatch
   InspectOptions thorough = options;
   thorough.check_backend = true;
 
-  return RecoverDatabase(data, unwatched, std::move(found),
+  return RecoverDatabase(data, unwatched, std::move(found), options.supplement,
                          [&](const Findings& earlier, edit::EditList edits, Recovery recovery) {
                            thorough.earlier = &earlier;
                            return InspectAmended(data, unwatched, thorough, std::move(edits),
@@ -363,7 +319,8 @@ bool IsFullInspection(const InspectOptions& options) {
 bool AreEarlierFindingsCurrent(const FileView& data, const InspectOptions& options) {
   const Findings* const earlier = options.earlier;
   return earlier != nullptr && earlier->version && IsFullInspection(options) &&
-         earlier->node == options.node && earlier->version == ReadDataVersion(data, earlier->log);
+         earlier->node == options.node && earlier->supplement_label == options.supplement.label &&
+         earlier->version == ReadDataVersion(data, earlier->log);
 }
 
 // `before` was read before the inspection.
@@ -464,18 +421,6 @@ bool Findings::HasV2Keys() const {
   return v2_keys_in_log || (!snaps.empty() && snaps.front().store.has_user_keys);
 }
 
-std::string FindCorruptStructure(const Findings& findings) {
-  if (findings.backend_error) return findings.backend_error->message;
-  if (findings.check) {
-    const auto& problems = findings.check->problems;
-    const auto first = std::ranges::find_if(problems, &bolt::PageProblem::is_damage);
-    if (first != problems.end()) return fmt::format("page {} is invalid", first->page);
-    if (findings.check->unreadable_count > 0) return "it holds records that etcd cannot read";
-    if (std::string foreign = FindForeignBucket(*findings.check); !foreign.empty()) return foreign;
-  }
-  return findings.backend->problems.empty() ? "" : findings.backend->problems.front();
-}
-
 Result<Findings> Inspect(const FileView& data, const InspectOptions& options) {
   if (AreEarlierFindingsCurrent(data, options)) return *options.earlier;
   const Activity activity("inspecting the data");
@@ -484,8 +429,9 @@ Result<Findings> Inspect(const FileView& data, const InspectOptions& options) {
   // After a read error, nothing is known.
   if (options.earlier != nullptr && options.earlier->Unknown() != nullptr) usable.earlier = nullptr;
   const WatchedView watched(data);
-  auto findings = InspectAndRecover(watched, data, usable);
-  if (findings) NoteDestroyedValues(watched, *findings);
+  const WithZeroedSectors marked(watched);
+  auto findings = InspectAndRecover(marked, data, usable);
+  if (findings) NoteDestroyedValues(watched, marked.records(), *findings);
   const Status read = watched.WasRead();
   if (read && findings) PrepareForReuse(data, before, *findings);
   if (read) return findings;

@@ -1,90 +1,74 @@
 #include "rescue/etcd/inspect/online_inspection.h"
 
 #include "rescue/etcd/inspect/overflow_check.h"
-#include "rescue/etcd/mvcc/bump.h"
 #include "rescue/etcd/mvcc/online_check.h"
-#include "rescue/etcd/mvcc/stable_read.h"
+#include "rescue/etcd/mvcc/pinned_commit.h"
+#include "rescue/etcd/mvcc/raft_request.h"
 
 namespace rescue::etcd {
 namespace {
 
-// A comparison counts only if it fits between two commits. If it does not, a shorter one may.
-constexpr WindowLimits kFirstOnlineComparison{10'000, 16 * kMiB};
-constexpr WindowLimits kLaterOnlineComparison{1000, kMiB};
 constexpr int kMaxOnlineComparisons = 20;
-constexpr std::size_t kMaxOnlineLookups = 256;
+constexpr int kMaxOnlinePageChecks = 3;
 
-// An etcd that starts from an outdated tree uses its lost revisions again, so they leave no gap.
-// But the guards in the WAL still show which keys had them. A single guard may be a client's
-// mistake.
-Result<std::string> FindReusedRevisions(const raftlog::Log& log, const bolt::Database& database,
-                                        std::uint64_t compacted, const Alignment& alignment) {
-  const std::vector<Anchor> anchors = FindAnchors(alignment.window, alignment.revisions);
-  const std::uint64_t rescued_at = LastEntryBeforeRescue(log);
-  std::set<std::string_view> keys;
-  for (const Anchor& anchor : anchors | std::views::reverse | std::views::take(kMaxOnlineLookups)) {
-    const WalRequest& writer = alignment.window[anchor.position];
-    if (anchor.revision <= compacted || writer.entry.index <= rescued_at) break;
-    const auto guard = FindGuard(writer.request);
-    if (!guard) continue;
-    ASSIGN_OR_RETURN(const auto is_there, HoldsRecord(database, {guard->key, anchor.revision}));
-    if (is_there == false) keys.insert(guard->key);
-    if (keys.size() > 1) {
-      return fmt::format("the write of WAL entry {} is missing", writer.entry.index);
+// One commit, and the WAL at a later moment, are what a crash of etcd would leave.
+Result<OnlineVerdict> CompareOneCommit(const FileView& data, const Findings& quick,
+                                       std::uint64_t copy_limit) {
+  ASSIGN_OR_RETURN(const PinnedCommit commit, TryToPinCommit(data, quick.backend_path, copy_limit));
+  if (!commit.file) return OnlineVerdict();
+  Findings now;
+  now.backend_path = quick.backend_path;
+  now.log = quick.log;
+  ASSIGN_OR_RETURN(now.backend, ReadBackend(*commit.file, now.backend_path));
+  if (now.ConsistentIndex() != quick.ConsistentIndex()) {
+    ASSIGN_OR_RETURN(now.log,
+                     raftlog::ReadLog(data, kLogDirectory,
+                                      {.is_routine = IsRoutineRequest, .earlier = &*quick.log}));
+  }
+  RETURN_IF_ERROR(
+      CompareWithWal(data, *commit.file, /*is_thorough=*/true, /*replays_wal=*/true, now));
+  // A compaction meanwhile makes every read fail, and some readers take that for a corrupt page.
+  RETURN_IF_ERROR(ReadExactly(*commit.file, 0, 1));
+  return OnlineVerdict{.damage = FindWrongContent(now),
+                       .confirmed_values = DescribeConfirmedValues(now)};
+}
+
+// A page that etcd is overwriting looks corrupt, too, so the same symptom has to be found twice.
+Status CheckPagesTwice(const FileView& data, const Findings& quick, OnlineVerdict& verdict) {
+  Findings now;
+  now.backend_path = quick.backend_path;
+  now.backend = Backend();
+  now.log = quick.log;
+  std::string earlier;
+  for (int pass = 0; pass < kMaxOnlinePageChecks; ++pass) {
+    ASSIGN_OR_RETURN(std::string damage, FindDamage(data, now.backend_path, &now.check));
+    if (!damage.empty()) {
+      verdict.is_fatal = !now.check || HasFatalDamage(now);
+    } else {
+      ASSIGN_OR_RETURN(now.torn_values, FindTornValues(data, now));
+      damage = FindWrongContent(now);
+      if (damage.empty()) break;
+      if (damage != std::exchange(earlier, damage)) continue;
     }
+    verdict.damage = std::move(damage);
+    break;
   }
-  return std::string();
-}
-
-Result<std::string> FindMismatch(const FileView& data, const Findings& findings,
-                                 const ReadableFile& file, const bolt::Database& database,
-                                 const WindowLimits& limits) {
-  ASSIGN_OR_RETURN(const Backend backend, ReadBackend(file, findings.backend_path));
-  ASSIGN_OR_RETURN(const Alignment alignment,
-                   Align(data, *findings.log, database, backend.consistent_index, limits));
-  ASSIGN_OR_RETURN(const auto mismatches,
-                   CheckAgainstWal(*findings.log, database, backend, alignment));
-  if (!mismatches.empty()) return mismatches.front().reason;
-  return FindReusedRevisions(*findings.log, database, backend.compacted, alignment);
-}
-
-Result<OnlineVerdict> CompareBetweenCommits(const FileView& data, const Findings& findings) {
-  for (int attempt = 0; findings.log && attempt < kMaxOnlineComparisons; ++attempt) {
-    Result<std::string> mismatch;
-    const auto compare = [&](const ReadableFile& file, const bolt::Database& database) {
-      mismatch = FindMismatch(data, findings, file, database,
-                              attempt == 0 ? kFirstOnlineComparison : kLaterOnlineComparison);
-      return false;
-    };
-    ASSIGN_OR_RETURN(const auto is_unreadable, LookAtOnce(data, findings.backend_path, compare));
-    if (is_unreadable == false && mismatch) return OnlineVerdict{*std::move(mismatch)};
-  }
-  return OnlineVerdict{.damage = "", .is_complete = false};
-}
-
-// A page that etcd is overwriting looks torn, too, so the same key has to be found twice.
-Result<OnlineVerdict> CheckPagesTwice(const FileView& data, Findings findings) {
-  std::set<std::string> suspects;
-  for (int pass = 0; pass < 2; ++pass) {
-    ASSIGN_OR_RETURN(std::string damage, FindDamage(data, findings.backend_path, &findings.check));
-    if (!damage.empty()) return OnlineVerdict{std::move(damage)};
-    ASSIGN_OR_RETURN(auto torn, FindTornValues(data, findings));
-    if (torn.empty()) break;
-    for (const std::string& key : torn) {
-      if (suspects.contains(key)) return OnlineVerdict{DescribeTornValue(key)};
-    }
-    suspects = std::move(torn);
-  }
-  return OnlineVerdict();
+  return {};
 }
 
 }  // namespace
 
 Result<OnlineVerdict> CheckBesideEtcd(const FileView& data, const Findings& findings) {
-  // This comes first, while the WAL that was read is still close to the database.
-  ASSIGN_OR_RETURN(const OnlineVerdict content, CompareBetweenCommits(data, findings));
-  ASSIGN_OR_RETURN(const OnlineVerdict pages, CheckPagesTwice(data, findings));
-  return pages.damage.empty() ? content : pages;
+  OnlineVerdict verdict;
+  for (int attempt = 0; findings.log && attempt < kMaxOnlineComparisons; ++attempt) {
+    // Only a copy outlasts a compaction, but a busy etcd may leave no time for one.
+    const std::uint64_t copy_limit = attempt % 2 == 0 ? 0 : kMaxCopiedDatabase;
+    verdict = CompareOneCommit(data, findings, copy_limit).value_or(OnlineVerdict());
+    if (!verdict.confirmed_values.empty()) break;
+  }
+  RETURN_IF_ERROR(CheckPagesTwice(data, findings, verdict));
+  if (verdict.damage.empty()) verdict.damage = findings.recovery.cause;
+  return verdict;
 }
 
 }  // namespace rescue::etcd

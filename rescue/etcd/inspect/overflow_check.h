@@ -10,8 +10,4 @@ namespace rescue::etcd {
 // Returns the keys that have such a value.
 Result<std::set<std::string>> FindTornValues(const FileView& data, const Findings& findings);
 
-inline std::string DescribeTornValue(std::string_view key) {
-  return fmt::format("the value of {} is corrupt", Printable(key, 60));
-}
-
 }  // namespace rescue::etcd

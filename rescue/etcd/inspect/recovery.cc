@@ -14,14 +14,6 @@
 namespace rescue::etcd {
 namespace {
 
-// Returns what the inspection has found against the content, or an empty string.
-std::string FindWrongContent(const Findings& findings) {
-  if (!findings.mismatches.empty()) return findings.mismatches.front().reason;
-  if (LogIsForeign(findings)) return findings.history->reason;
-  if (findings.has_skipped) return "writes that are in the WAL are missing";
-  return findings.ChangedRevisions() > 0 ? "some records differ from the writes in the WAL" : "";
-}
-
 // etcd adds its buckets to a new file only when it starts. A longer file with such meta pages is
 // the result of a defragmentation whose commit was lost.
 bool IsUnusedDatabase(const FileView& data, const Findings& findings) {
@@ -64,27 +56,15 @@ std::optional<LoggedMembers> ReplayWithoutDatabase(Findings findings, std::uint6
   return LoggedMembers{state->store.members, state->store.removed, state->voters, state->learners};
 }
 
-DamagedMember AsDamagedMember(const FileView& data, const Findings& findings) {
-  return {.data = data,
-          .backend_path = findings.backend_path,
-          .backend = findings.backend,
-          .unreadable_pages = findings.check ? std::span(findings.check->unreadable_free)
-                                             : std::span<const bolt::PageRun>(),
-          .other_databases = findings.other_databases,
-          .log = findings.log,
-          .entries_after_end = findings.entries_after_end,
-          .wal_has_lost_writes = WalHasLostWrites(findings),
-          .is_wal_foreign = LogIsForeign(findings),
-          .cluster_version = findings.ClusterVersion(),
-          .minor_version = findings.MinorVersion(),
-          .members_at = std::bind_front(ReplayWithoutDatabase, std::cref(findings))};
-}
-
 class Recoverer {
  public:
   Recoverer(const FileView& data, const FileView& unwatched, Findings found,
-            const InspectEdited& inspect)
-      : data_(data), unwatched_(unwatched), found_(std::move(found)), inspect_(inspect) {}
+            const Supplement& supplement, const InspectEdited& inspect)
+      : data_(data),
+        unwatched_(unwatched),
+        found_(std::move(found)),
+        supplement_(supplement),
+        inspect_(inspect) {}
 
   Result<Findings> Run() {
     ReadPreviousCommit();
@@ -92,9 +72,8 @@ class Recoverer {
     const bool is_suspect = !cause_.empty();
     // A difference between the commits may be the fault of the previous one.
     if (!is_suspect) cause_ = CompareCommits();
-    if (cause_.empty() && !MayHaveNewerPages()) return std::move(found_);
-
-    if (!MayHaveNewerPages()) {
+    if (SeemsIntact() && !supplement_.open) return std::move(found_);
+    if (!cause_.empty() && !MayHaveNewerPages()) {
       ASSIGN_OR_RETURN(auto previous, TryPreviousCommit());
       if (previous) return *std::move(previous);
     }
@@ -118,6 +97,9 @@ class Recoverer {
                                         !found_.log->CanReplayAfter(found_.ConsistentIndex()));
   }
 
+  bool SeemsIntact() const { return cause_.empty() && !MayHaveNewerPages(); }
+  bool HasFlaws() const { return found_.check && !found_.check->flaws.empty(); }
+
   // Its pages are free, so a read error there is no reason to stop.
   void ReadPreviousCommit() {
     const auto file = unwatched_.Open(found_.backend_path);
@@ -136,11 +118,8 @@ class Recoverer {
   }
 
   Status FindCause() {
-    ASSIGN_OR_RETURN(torn_values_, FindTornValues(data_, found_));
+    ASSIGN_OR_RETURN(found_.torn_values, FindTornValues(data_, found_));
     std::string cause = FindCorruptStructure(found_);
-    if (cause.empty() && !torn_values_.empty()) {
-      cause = DescribeTornValue(*torn_values_.begin());
-    }
     if (cause.empty()) cause = FindWrongContent(found_);
     if (!cause.empty()) cause_ = std::move(cause);
     return {};
@@ -176,6 +155,7 @@ class Recoverer {
     Recovery recovery;
     recovery.method = method;
     recovery.cause = cause_;
+    recovery.is_fatal = HasFatalDamage(found_);
     recovery.original_check = found_.check;
     if (found_.ConsistentIndex() <= found_.LastIndex()) {
       recovery.applied_index = found_.ConsistentIndex();
@@ -249,14 +229,22 @@ class Recoverer {
   bool IsImprovement(const Reconstruction& result, bool is_suspect) const {
     if (!FindCorruptStructure(found_).empty()) return true;
     if (result.may_have_diverged) return false;
-    if (result.changes_keys || !result.loss.gaps.empty()) return true;
+    if (SeemsIntact()) return !result.supplement->taken.empty();
+    if (result.changes_keys || !result.loss.gaps.empty() || HasFlaws()) return true;
     return is_suspect && result.changes_end && !result.loss.has_gaps;
   }
 
   Result<std::optional<Findings>> TryReconstruction(bool is_suspect) {
-    ASSIGN_OR_RETURN(auto result, Reconstruct(AsDamagedMember(data_, found_)));
+    std::unique_ptr<ReadableFile> other;
+    if (supplement_.open) {
+      ASSIGN_OR_RETURN(other, supplement_.open());
+    }
+    ASSIGN_OR_RETURN(auto result, Reconstruct(AsDamagedMember(data_, found_), std::move(other)));
     if (!result) return std::nullopt;
+    if (result->supplement) result->supplement->name = supplement_.name;
     if (!IsImprovement(*result, is_suspect)) {
+      if (result->supplement) result->supplement->taken.clear();
+      found_.recovery.supplement = std::move(result->supplement);
       // The tree stays as it is, but the scan has shown which of its values cannot be trusted.
       for (const auto& [key, harm] : result->loss.keys.names) {
         if (harm == Harm::kLost) continue;
@@ -269,10 +257,13 @@ class Recoverer {
     if (cause_.empty() && !after_end.empty() && after_end.back().index > found_.ConsistentIndex()) {
       recovery.is_only_behind = true;
       recovery.cause = "the database has not applied the writes after the corrupt part of the WAL";
+    } else if (SeemsIntact()) {
+      recovery.cause = "some of its records are intact only in " + supplement_.name;
     } else if (cause_.empty()) {
       recovery.cause = "its tree lacks records that other pages have";
     }
     recovery.loss = std::move(result->loss);
+    recovery.supplement = std::move(result->supplement);
     ASSIGN_OR_RETURN(Findings after,
                      inspect_(found_, std::move(result->edits), std::move(recovery)));
     if (!FindCorruptStructure(after).empty()) return std::nullopt;
@@ -313,8 +304,9 @@ class Recoverer {
     if (LogIsForeign(found_)) return;
     DatabaseLoss& loss = found_.recovery.loss;
     AddMismatches(found_.mismatches, loss);
-    for (const std::string& key : torn_values_) loss.keys.Add(key, Harm::kCorrupt);
-    if (!found_.mismatches.empty() || !torn_values_.empty()) found_.recovery.cause = cause_;
+    for (const std::string& key : found_.torn_values) loss.keys.Add(key, Harm::kCorrupt);
+    loss.has_gaps = loss.has_gaps || HasFlaws();
+    if (loss.has_gaps || !found_.torn_values.empty()) found_.recovery.cause = cause_;
   }
 
   struct PreviousCommit {
@@ -326,20 +318,36 @@ class Recoverer {
   const FileView& data_;
   const FileView& unwatched_;
   Findings found_;
+  const Supplement& supplement_;
   const InspectEdited& inspect_;
   std::optional<PreviousCommit> previous_;
-  std::set<std::string> torn_values_;
   std::string cause_;  // why the newest commit cannot be used as it is
 };
 
 }  // namespace
 
+DamagedMember AsDamagedMember(const FileView& data, const Findings& findings) {
+  return {.data = data,
+          .backend_path = findings.backend_path,
+          .backend = findings.backend,
+          .unreadable_pages = findings.check ? std::span(findings.check->unreadable_free)
+                                             : std::span<const bolt::PageRun>(),
+          .other_databases = findings.other_databases,
+          .log = findings.log,
+          .entries_after_end = findings.entries_after_end,
+          .wal_has_lost_writes = WalHasLostWrites(findings),
+          .is_wal_foreign = LogIsForeign(findings),
+          .cluster_version = findings.ClusterVersion(),
+          .minor_version = findings.MinorVersion(),
+          .members_at = std::bind_front(ReplayWithoutDatabase, std::cref(findings))};
+}
+
 Result<Findings> RecoverDatabase(const FileView& data, const FileView& unwatched, Findings found,
-                                 const InspectEdited& inspect) {
+                                 const Supplement& supplement, const InspectEdited& inspect) {
   const auto& error = found.backend_error;
   const bool is_absent = error && error->code == "backend-missing";
   if (is_absent || IsUnusedDatabase(data, found) || found.Unknown() != nullptr) return found;
-  return Recoverer(data, unwatched, std::move(found), inspect).Run();
+  return Recoverer(data, unwatched, std::move(found), supplement, inspect).Run();
 }
 
 }  // namespace rescue::etcd

@@ -6,8 +6,12 @@
 #pragma once
 
 #include "rescue/etcd/inspect/findings.h"
+#include "rescue/etcd/reconstruct/damaged_member.h"
 
 namespace rescue::etcd {
+
+// `findings` describe `data` as it is. Both must outlive the result.
+DamagedMember AsDamagedMember(const FileView& data, const Findings& findings);
 
 // Inspects the data directory as it is after `edits`, with all pages checked. `recovery` becomes part
 // of the findings.
@@ -17,6 +21,6 @@ using InspectEdited = std::function<Result<Findings>(const Findings& earlier, ed
 // `found` describes `data` as it is. `unwatched` is the same view, for reads that may fail without
 // consequence. Returns `found` or the findings of a better state.
 Result<Findings> RecoverDatabase(const FileView& data, const FileView& unwatched, Findings found,
-                                 const InspectEdited& inspect);
+                                 const Supplement& supplement, const InspectEdited& inspect);
 
 }  // namespace rescue::etcd

@@ -51,6 +51,40 @@ bool IsReadable(ByteView key, ByteView value) {
   return DecodeUsualRecord(key, value, unused) || DecodeKeyRecord(key, value).has_value();
 }
 
+// A revision bump leaves a record without a value.
+bool IsConsistentRecord(const KeyRecord& record) {
+  if (record.raw_value.empty()) return !record.tombstone;
+  if (record.key.empty()) return false;
+  if (record.tombstone) return record.mod_revision == 0 && record.value.empty();
+  return record.mod_revision == record.revision.main && record.version > 0 &&
+         record.create_revision <= record.mod_revision;
+}
+
+bool IsSoundRecord(ByteView key, ByteView value) {
+  if (KeyRecord usual; DecodeUsualRecord(key, value, usual)) return IsConsistentRecord(usual);
+  const auto record = DecodeKeyRecord(key, value);
+  return record && IsConsistentRecord(*record);
+}
+
+Bytes EncodeRecordKey(const KeyRecord& record) {
+  const auto key = EncodeRevision(record.revision);
+  return ToBytes(ByteView(key).first(record.tombstone ? kTombstoneSize : kRevisionSize));
+}
+
+Bytes EncodeRecordValue(const KeyRecord& record) {
+  if (record.key.empty()) return {};
+  std::string encoded;
+  ProtoWriter writer(encoded);
+  writer.add_bytes(1, ProtoView(record.key));
+  if (record.tombstone) return EncodedBytes(encoded);
+  writer.add_uint64(2, record.create_revision);
+  writer.add_uint64(3, record.mod_revision);
+  writer.add_uint64(4, record.version);
+  if (!record.value.empty()) writer.add_bytes(5, ProtoView(record.value));
+  if (record.lease != 0) writer.add_uint64(6, record.lease);
+  return EncodedBytes(encoded);
+}
+
 Status ForEachKeyRecord(const bolt::Database& database,
                         const std::function<bool(const KeyRecord&)>& visit) {
   ASSIGN_OR_RETURN(const auto bucket, database.FindBucket(AsBytes(kKeyBucket)));

@@ -56,6 +56,15 @@ Result<KeyRecord> DecodeKeyElement(ByteView key, ByteView value, bool is_bucket)
 // True when DecodeKeyRecord would succeed; made for reading all of them.
 bool IsReadable(ByteView key, ByteView value);
 
+// Returns true if etcd can have written the record. A put names its revision twice.
+bool IsConsistentRecord(const KeyRecord& record);
+// Returns true if it is both readable and consistent.
+bool IsSoundRecord(ByteView key, ByteView value);
+
+// These encode the fields as etcd does, and ignore the raw bytes.
+Bytes EncodeRecordKey(const KeyRecord& record);
+Bytes EncodeRecordValue(const KeyRecord& record);
+
 // In the order of revisions, until the visitor returns false. The views end with the call. A
 // missing bucket has no records. Errors: those of bolt, and "bad-key-record" with the revision.
 // To walk over a large database, use key_outline.h instead.

@@ -1,5 +1,7 @@
 #include "rescue/etcd/mvcc/leaf_records.h"
 
+#include <numeric>
+
 namespace rescue::etcd {
 namespace {
 
@@ -52,15 +54,6 @@ RecordOutline ReadRecordOutline(ByteView bytes) {
   return outline;
 }
 
-// A revision bump leaves a record without a value.
-bool IsConsistentRecord(const KeyRecord& record) {
-  if (record.raw_value.empty()) return !record.tombstone;
-  if (record.key.empty()) return false;
-  if (record.tombstone) return record.mod_revision == 0 && record.value.empty();
-  return record.mod_revision == record.revision.main && record.version > 0 &&
-         record.create_revision <= record.mod_revision;
-}
-
 // Returns the start of a put whose end is missing or corrupt.
 std::optional<LeafRecord> ReadCorruptRecord(const Revision& revision, ByteView value) {
   const RecordOutline outline = ReadRecordOutline(value);
@@ -89,14 +82,32 @@ std::optional<std::size_t> FindRecordKey(ByteView bytes, std::size_t from) {
   return std::nullopt;
 }
 
+// One of a put's numbers is corrupt. Of the two revisions that it names, this takes the one nearer to
+// `neighbour`, so that the leaf never spans revisions that it did not have.
+void CorrectNumbers(KeyRecord& put, std::uint64_t neighbour) {
+  const auto distance = [&](std::uint64_t main) {
+    return std::max(main, neighbour) - std::min(main, neighbour);
+  };
+  std::uint64_t& main = put.revision.main;
+  if (put.version == 1) neighbour = put.create_revision;  // which names it a third time
+  if (put.mod_revision != 0 && distance(put.mod_revision) < distance(main)) main = put.mod_revision;
+  put.mod_revision = main;
+  put.create_revision = std::min(put.create_revision, main);
+  put.version = std::max<std::uint64_t>(put.version, 1);
+}
+
 class LeafDecoder {
  public:
-  LeafDecoder(ByteView bytes, std::uint64_t page_size) : bytes_(bytes), page_size_(page_size) {}
+  LeafDecoder(ByteView bytes, std::uint64_t page_size, bool may_correct)
+      : bytes_(bytes), page_size_(page_size), may_correct_(may_correct) {}
 
   LeafRecords Decode(std::uint64_t page) {
-    const auto info = ReadNodeHeader(bytes_, page, page_size_);
+    auto info = ReadNodeHeader(bytes_, page, page_size_);
     const bool has_table = info && info->is_leaf() && info->element_table_end() <= bytes_.size();
     if (has_table) {
+      const std::uint16_t count = bolt::ImpliedCount(*info, bytes_);
+      if (count != info->count) (may_correct_ ? is_corrected_ : is_damaged_) = true;
+      if (is_corrected_) info->count = count;
       records_.reserve(info->count);
       ReadTable(*info, bytes_);
     }
@@ -104,7 +115,7 @@ class LeafDecoder {
     JudgeZeroSectors(has_table && !is_damaged_);
     const bool is_whole = has_table && !is_damaged_ && !is_partial_ &&
                           info->extent() == bytes_.size() && records_.size() == info->count;
-    return {std::move(records_), is_whole};
+    return {std::move(records_), is_whole, is_corrected_};
   }
 
  private:
@@ -138,16 +149,33 @@ class LeafDecoder {
         continue;
       }
       end = element.value_at() + element.value_size;
-      const auto record = DecodeKeyRecord(*key, *value);
+      auto record = DecodeKeyRecord(*key, *value);
+      const bool corrects = record && !IsConsistentRecord(*record) && may_correct_ &&
+                            !std::exchange(is_corrected_, true);
+      if (corrects) CorrectNumbers(*record, RevisionBeside(info, image, i));
       has_previous = record && IsConsistentRecord(*record) && IsAscending(record->revision);
       if (has_previous) {
         records_.push_back({*record, JudgeElement(info, image, i, *record), follows});
+        if (corrects) records_.back().trust = std::min(records_.back().trust, Trust::kSuspect);
       } else {
         AddCorrupt(*key, *value);
       }
       is_damaged_ = is_damaged_ || !has_previous;
       is_partial_ = is_partial_ || (has_previous && records_.back().trust == Trust::kCorrupt);
     }
+  }
+
+  // Returns the middle between the element's neighbours, the revision of its only one, or 0.
+  static std::uint64_t RevisionBeside(const bolt::PageInfo& info, ByteView image,
+                                      std::uint32_t index) {
+    std::uint64_t middle = 0;
+    for (std::uint32_t i = index == 0 ? 1 : index - 1; i <= index + 1 && i < info.count; i += 2) {
+      const auto element =
+          bolt::DecodeElement(image.subspan(sizeof(bolt::PageHeader)), i, /*is_leaf=*/true);
+      const auto revision = Slice(image, element.key_at, element.key_size).and_then(DecodeRevision);
+      if (revision) middle = middle == 0 ? revision->main : std::midpoint(middle, revision->main);
+    }
+    return middle;
   }
 
   void ReadInlineBucket(ByteView value) {
@@ -245,6 +273,8 @@ class LeafDecoder {
 
   ByteView bytes_;
   std::uint64_t page_size_;
+  bool may_correct_;
+  bool is_corrected_ = false;
   std::vector<LeafRecord> records_;
   bool is_damaged_ = false;  // An element is invalid.
   bool is_partial_ = false;  // An element is a bucket, or continues in a page that is not its own.
@@ -264,7 +294,10 @@ std::optional<bolt::PageInfo> ReadNodeHeader(ByteView bytes, std::uint64_t page,
 }
 
 LeafRecords DecodeLeaf(ByteView bytes, std::uint64_t page, std::uint64_t page_size) {
-  return LeafDecoder(bytes, page_size).Decode(page);
+  LeafRecords leaf = LeafDecoder(bytes, page_size, /*may_correct=*/true).Decode(page);
+  // A correction counts only if it explains all the damage.
+  if (leaf.is_whole || !leaf.is_corrected) return leaf;
+  return LeafDecoder(bytes, page_size, /*may_correct=*/false).Decode(page);
 }
 
 }  // namespace rescue::etcd

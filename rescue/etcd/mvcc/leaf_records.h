@@ -26,6 +26,9 @@ struct LeafRecord {
 struct LeafRecords {
   std::vector<LeafRecord> records;  // ascending
   bool is_whole = false;            // The pages are a valid leaf that holds exactly these records.
+  // That is so after a correction of its element count, or of the numbers in one record. Such a record
+  // is suspect, and its raw bytes are still wrong.
+  bool is_corrected = false;
 };
 
 // Returns the header if `bytes` begin with the leaf or branch that has the number `page`.

@@ -19,7 +19,7 @@ Result<bool> IsDamaged(const FileView& data, std::string_view path, ByteView fro
                        const auto keys = database.FindBucket(AsBytes(kKeyBucket));
                        bool is_readable = true;
                        const auto read = [&](ByteView key, ByteView value, bool) {
-                         is_readable = kRecordRules.is_readable(key, value);
+                         is_readable = IsReadable(key, value);
                          return false;
                        };
                        return !keys || !*keys || !(*keys)->ForEach(read, from) || !is_readable;

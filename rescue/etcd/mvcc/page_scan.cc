@@ -87,7 +87,8 @@ auto ElementsOf(const PageExtent& extent) {
          });
 }
 
-void AddBranch(const PageExtent& extent, PageScan& scan) {
+void AddBranch(PageExtent extent, PageScan& scan) {
+  extent.header->count = bolt::ImpliedCount(*extent.header, extent.bytes);
   KeyBranch branch{extent.page, {}};
   for (const bolt::Element& element : ElementsOf(extent)) {
     const auto key = Slice(extent.bytes, element.key_at, element.key_size);
@@ -117,7 +118,7 @@ void KeepOutlines(std::span<const LeafRecord> records, std::size_t leaf_bytes, P
 }
 
 void AddLeaf(const PageExtent& extent, std::uint64_t page_size, PageScan& scan) {
-  const auto [records, is_whole] = DecodeLeaf(extent.bytes, extent.page, page_size);
+  const auto [records, is_whole, is_corrected] = DecodeLeaf(extent.bytes, extent.page, page_size);
   if (records.empty()) return;
   KeyLeaf& leaf = scan.leaves.emplace_back();
   leaf.page = extent.page;
@@ -125,6 +126,7 @@ void AddLeaf(const PageExtent& extent, std::uint64_t page_size, PageScan& scan) 
   leaf.count = static_cast<std::uint32_t>(records.size());
   leaf.first = leaf.last = records.front().record.revision;
   leaf.is_whole = is_whole;
+  leaf.is_corrected = is_corrected;
   leaf.starts_with_bump = records.front().record.key.empty();
   KeepOutlines(records, extent.bytes.size(), scan);
   for (const auto& [record, trust, follows_previous] : records) {
@@ -137,7 +139,7 @@ void AddLeaf(const PageExtent& extent, std::uint64_t page_size, PageScan& scan) 
       leaf.after_skip = main;
     }
     leaf.has_suspects = leaf.has_suspects || trust == Trust::kSuspect;
-    if (!is_whole || record.tombstone) continue;
+    if (!is_whole || is_corrected || record.tombstone) continue;
     scan.highest_put = std::max(scan.highest_put, main);
     if (leaf.after_skip > leaf.before_skip + 1) {
       scan.highest_skipped = std::max(scan.highest_skipped, leaf.after_skip - 1);
@@ -188,7 +190,8 @@ Result<LeafContent> ReadKeyLeaf(const ReadableFile& file, std::uint64_t page_siz
                                 const KeyLeaf& leaf) {
   ASSIGN_OR_RETURN(Bytes bytes, ReadExactly(file, leaf.page * page_size, leaf.pages * page_size));
   LeafRecords decoded = DecodeLeaf(bytes, leaf.page, page_size);
-  if (decoded.records.size() != leaf.count) {
+  if (decoded.records.size() != leaf.count ||
+      decoded.records.front().record.revision != leaf.first) {
     return bolt::DamagedPage(fmt::format("page {} changed while it was read", leaf.page));
   }
   return LeafContent{std::move(decoded), std::move(bytes)};

@@ -18,7 +18,8 @@ struct KeyLeaf {
   // The last place where it skips revisions, as the main revisions on both sides; 0 if it is dense.
   std::uint64_t before_skip = 0;
   std::uint64_t after_skip = 0;
-  bool is_whole = false;  // as in LeafRecords
+  bool is_whole = false;      // as in LeafRecords
+  bool is_corrected = false;  // the same
   bool has_suspects = false;
   bool starts_with_bump = false;
   // Its records in a packed form without values, so that the leaf need not be read again. Empty if

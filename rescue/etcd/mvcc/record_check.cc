@@ -137,7 +137,7 @@ std::string WhyUnreadable(std::string_view bucket, ByteView key, ByteView value)
 
 }  // namespace
 
-const bolt::RecordRules kRecordRules = {etcd::kKeyBucket, etcd::IsReadable, WhyUnreadable};
+const bolt::RecordRules kRecordRules = {etcd::kKeyBucket, etcd::IsSoundRecord, WhyUnreadable};
 
 std::string FindForeignBucket(const bolt::CheckReport& check) {
   for (const bolt::BucketStatistics& bucket : check.buckets) {

@@ -516,4 +516,17 @@ Applied KeyReplay::Apply(const KeyRequest& request) {
   return applied;
 }
 
+KeyRecord RecordOf(const Revision& revision, const WrittenRecord& written) {
+  return {.revision = revision,
+          .tombstone = written.deletes(),
+          .key = AsBytes(written.key),
+          .create_revision = written.state.created,
+          .mod_revision = written.state.modified,
+          .version = written.state.version,
+          .value = written.value.value_or(ByteView()),
+          .lease = written.state.lease,
+          .raw_key = {},
+          .raw_value = {}};
+}
+
 }  // namespace rescue::etcd

@@ -202,4 +202,7 @@ class KeyReplay {
   Bytes doubtful_transaction_;  // the newest of that run, encoded; empty if it is not a transaction
 };
 
+// Returns the fields of the record that etcd stores. The views point into `written`.
+KeyRecord RecordOf(const Revision& revision, const WrittenRecord& written);
+
 }  // namespace rescue::etcd

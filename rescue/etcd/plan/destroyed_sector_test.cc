@@ -2,8 +2,10 @@
 // one, and only then.
 #include <catch2/catch_all.hpp>
 
+#include "rescue/common/base/whole_file.h"
 #include "rescue/common/edit/overlay.h"
 #include "rescue/etcd/inspect/diagnosis.h"
+#include "rescue/etcd/inspect/zeroed_sectors.h"
 #include "rescue/etcd/mvcc/history_testing.h"
 #include "rescue/etcd/plan/plan.h"
 #include "tests/support/fixtures.h"
@@ -137,6 +139,26 @@ TEST_CASE("ADestroyedEndOfTheWalIsNoTornWrite") {
   CHECK_FALSE(PlanNewWal(known, Inspect(known).value()).loss.none());
 }
 
+TEST_CASE("AZeroedEndOfTheWalStaysALossUntilItIsRepaired") {
+  const ShortWal survivor;
+  const std::uint64_t start = survivor.intact.log->entries.back().record_offset;
+  const ByteRange hole{start, survivor.end.offset - start};
+  const auto [path, record] =
+      RecordZeroedSectors(WithHole(*survivor.files, survivor.end.path, hole, true),
+                          survivor.end.path)
+          .value();
+  REQUIRE(survivor.files->WriteAt(survivor.end.path, hole.offset, Bytes(hole.length)));
+  CHECK_FALSE(WalHasLostWrites(Inspect(*survivor.files).value()));
+  REQUIRE(WriteWhole(*survivor.files, path, OwnAttributes(0600), AsBytes(record)));
+  const Findings findings = Inspect(*survivor.files).value();
+  CHECK(WalHasLostWrites(findings));
+
+  const Plan plan = PlanNewWal(*survivor.files, findings);
+  CHECK_FALSE(plan.loss.none());
+  CHECK_FALSE(
+      WalHasLostWrites(Inspect(*edit::MakeOverlay(*survivor.files, plan.edits).value()).value()));
+}
+
 TEST_CASE("ADestroyedSectorAfterTheEndOfTheWalIsHarmless") {
   const ShortWal survivor;
   const WithHole data(*survivor.files, survivor.end.path,
@@ -165,6 +187,24 @@ TEST_CASE("ADestroyedSectorInALargeValueNamesItsKey") {
   const AffectedKeys keys = Inspect(data).value().recovery.loss.keys;
   CHECK(keys.Count(Harm::kCorrupt) == (is_known ? 1 : 0));
   CHECK(keys.names.contains("/large") == is_known);
+
+  // Once the sector is overwritten, only the record shows it, until the key is written again.
+  const auto [path, record] = RecordZeroedSectors(data, std::string(kBackendPath)).value();
+  const Bytes zeroed = testing::RecordsOf(data).begin()->second;
+  std::vector<bolt::testing::Item> items = {
+      {testing::RevisionKey(write.revision), std::string(AsText(zeroed))}};
+  const bool is_deleted = GENERATE(false, true);
+  if (is_deleted)
+    items.push_back(
+        {testing::RevisionKey({3, 0}, true), testing::KeyValue({{3, 0}, "/large", "", true})});
+  TestFile moved;
+  const std::uint64_t meta = moved.Leaf({});
+  moved.Finish(
+      moved.Leaf({TestFile::BucketAt("key", moved.Leaf(items)), TestFile::BucketAt("meta", meta)}));
+  rescue::testing::MemoryFileSystem later;
+  later.AddFile(kBackendPath, moved.bytes());
+  later.AddFile(path, AsBytes(record));
+  CHECK(Inspect(later).value().recovery.is_corrupt() == (is_known && !is_deleted));
 }
 
 }  // namespace

@@ -1,6 +1,8 @@
 #include "rescue/etcd/plan/loss.h"
 
+#include "rescue/etcd/compare/loss_text.h"
 #include "rescue/etcd/inspect/identity.h"
+#include "rescue/etcd/kubernetes/key.h"
 #include "rescue/etcd/mvcc/alignment.h"
 #include "rescue/etcd/plan/plan_steps.h"
 
@@ -158,6 +160,70 @@ void WarnOfValues(const Findings& findings, Plan& plan) {
   }
 }
 
+// Whether all that is in doubt are deletions, and large values that nothing confirms.
+bool KeepsEveryKey(const Plan& plan) {
+  const Loss& loss = plan.loss;
+  const AffectedKeys& keys = plan.affected_keys;
+  return loss.has_upper_bound() && loss.entries == 0 && loss.records == 0 && !loss.v2_keys &&
+         keys.names.size() == keys.may_be_deleted.size() + keys.Count(Harm::kUnverified);
+}
+
+std::string DescribeSupplied(const SupplementUse& use, const Plan& plan) {
+  KeySet keys{.count = use.taken.size()};
+  for (const std::string& key : use.taken) {
+    const auto object = kubernetes::ParseKey(key);
+    ++keys.groups[object ? KeyGroup{Printable(object->resource), Printable(object->space)}
+                         : KeyGroup()];
+  }
+  const bool are_objects = !keys.groups.contains({});
+  const std::string taken =
+      fmt::format("{} from corrupt pages {} taken from {}",
+                  are_objects ? DescribeKinds(keys) : Plural(keys.count, "# key", "# keys"),
+                  Plural(keys.count, "is", "are"), use.name);
+  return KeepsEveryKey(plan) ? fmt::format("every {}: {}", are_objects ? "object" : "key", taken)
+                             : taken;
+}
+
+void StateSupplement(const SupplementUse& use, Plan& plan) {
+  constexpr std::size_t kMaxNamed = 20;
+  if (!use.taken.empty()) plan.supplied = plan.kept.emplace_back(DescribeSupplied(use, plan));
+  if (use.conflicts > 0) {
+    plan.warnings.emplace_back(fmt::format(
+        "{} contradicts {} of this member, first that of {}, and is used only up to revision {}",
+        use.name, Plural(use.conflicts, "# record", "# records"),
+        Printable(use.first_conflict, 200), use.proven_until));
+  } else if (!plan.loss.has_upper_bound()) {
+    plan.warnings.emplace_back(
+        fmt::format("{} is proven to have this member's history only up to revision {}", use.name,
+                    use.proven_until));
+  }
+  const std::set<std::string>& keys = plan.affected_keys.may_be_deleted;
+  if (keys.empty()) return;
+  std::vector<std::string> names;
+  for (const std::string& key : keys | std::views::take(kMaxNamed)) {
+    const auto object = kubernetes::ParseKey(key);
+    names.push_back(Printable(object ? object->kind + " " + object->Place() : key, 200));
+  }
+  if (keys.size() > kMaxNamed) names.push_back(fmt::format("{} more", keys.size() - kMaxNamed));
+  if (KeepsEveryKey(plan)) plan.lost.clear();
+  plan.lost.push_back(
+      Offer("possibly the deletion of {}, which {} even if {} deleted since: {}[ (details: -v)]",
+            Plural(keys.size(), "# key", "# keys"), Plural(keys.size(), "comes back", "come back"),
+            Plural(keys.size(), "it was", "they were"), JoinWithAnd(names)));
+}
+
+Status SummarizeLostLines(const FileView& data, const Findings& findings, Plan& plan) {
+  if (plan.loss.none()) return {};
+  RETURN_IF_ERROR(CountWritesAndKeys(data, findings, plan));
+  // A missing WAL leaves nothing to count, and its one line says so.
+  if (!IsAcknowledged(plan.loss) && plan.loss.writes == 0) return {};
+  plan.lost_details = std::exchange(plan.lost, {});
+  const bool has_details = !plan.lost_details.empty() || !plan.affected_keys.names.empty();
+  plan.lost.push_back(Offer("{}: {}[{}]", Describe(plan.loss), MainCause(findings, plan),
+                            has_details ? " (details: -v)" : ""));
+  return {};
+}
+
 }  // namespace
 
 void AddDatabaseLoss(const Findings& findings, Plan& plan) {
@@ -192,14 +258,15 @@ void AddDatabaseLoss(const Findings& findings, Plan& plan) {
 }
 
 Status SummarizeLoss(const FileView& data, const Findings& findings, Plan& plan) {
-  if (plan.loss.none()) return {};
-  RETURN_IF_ERROR(CountWritesAndKeys(data, findings, plan));
-  // A missing WAL leaves nothing to count, and its one line says so.
-  if (!IsAcknowledged(plan.loss) && plan.loss.writes == 0) return {};
-  plan.lost_details = std::exchange(plan.lost, {});
-  const bool has_details = !plan.lost_details.empty() || !plan.affected_keys.names.empty();
-  plan.lost.push_back(Offer("{}: {}[{}]", Describe(plan.loss), MainCause(findings, plan),
-                            has_details ? " (details: -v)" : ""));
+  RETURN_IF_ERROR(SummarizeLostLines(data, findings, plan));
+  if (plan.strategy == Strategy::kRebuild) return {};
+  if (findings.recovery.supplement) {
+    StateSupplement(*findings.recovery.supplement, plan);
+  } else if (!findings.recovery.is_lossless() && !findings.recovery.is_only_behind) {
+    plan.AddLastingWarning(
+        Offer("even an old backup may reduce this loss[: repair with <--from> BACKUP <--merge> "
+              "instead]"));
+  }
   return {};
 }
 

@@ -58,6 +58,7 @@ struct Promise {
 
   // One line each, for people.
   std::vector<std::string> kept;
+  std::string supplied;  // the line of `kept` on what a backup or another member has supplied
   std::vector<Prose> lost;
   std::vector<Prose> lost_details;       // if `lost` is a summary
   std::vector<std::string> left_behind;  // what it lacks of other directories, and of the store

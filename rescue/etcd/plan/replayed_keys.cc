@@ -46,20 +46,6 @@ Result<ReplayExtent> FindReplayExtent(const FileView& data, const raftlog::Log& 
   return extent;
 }
 
-// mvccpb.KeyValue, which has only the key in a tombstone.
-std::string EncodeReplayedRecord(const WrittenRecord& record) {
-  std::string encoded;
-  ProtoWriter writer(encoded);
-  writer.add_bytes(1, record.key);
-  if (record.deletes()) return encoded;
-  writer.add_uint64(2, record.state.created);
-  writer.add_uint64(3, record.state.modified);
-  writer.add_uint64(4, record.state.version);
-  if (record.value && !record.value->empty()) writer.add_bytes(5, ProtoView(*record.value));
-  if (record.state.lease != 0) writer.add_uint64(6, record.state.lease);
-  return encoded;
-}
-
 // Collects what etcd would store for a sequence of entries.
 class ReplayedState {
  public:
@@ -79,10 +65,8 @@ class ReplayedState {
     for (std::size_t sub = 0; sub < entry.records.size(); ++sub) {
       const WrittenRecord& record = entry.records[sub];
       if (!record.deletes() && !record.value) return "keeps a value that it does not contain";
-      const auto key = EncodeRevision({entry.revision, sub});
-      const std::size_t key_size = record.deletes() ? kTombstoneSize : kRevisionSize;
-      records_.push_back(
-          {ToBytes(ByteView(key).first(key_size)), ToBytes(AsBytes(EncodeReplayedRecord(record)))});
+      const KeyRecord stored = RecordOf({entry.revision, sub}, record);
+      records_.push_back({EncodeRecordKey(stored), EncodeRecordValue(stored)});
       revision_ = entry.revision;
     }
     return {};

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <ranges>
+#include <set>
 
 #include "rescue/common/base/base.h"
 
@@ -27,6 +28,8 @@ struct AffectedKeys {
 
   std::map<std::string, Harm, std::less<>> names;
   bool is_complete = true;
+  // Of the uncertain keys, those whose only doubt is that a compaction may have removed their deletion.
+  std::set<std::string> may_be_deleted;
 
   void Add(std::string_view key, Harm harm) {
     if (const auto found = names.find(key); found != names.end()) {
@@ -60,6 +63,17 @@ struct DatabaseLoss {
     const std::uint64_t harmless = risks_values ? 0 : keys.Count(Harm::kUnverified);
     return !has_gaps && doubts.empty() && keys.names.size() == harmless;
   }
+};
+
+// What a backup or another member's database has contributed (supplement.h).
+struct SupplementUse {
+  std::string name;
+  std::uint64_t proven_until = 0;  // The histories are the same up to this revision.
+  std::uint64_t conflicts = 0;     // records that contradict each other, and that both look intact
+  std::string first_conflict;      // its key
+  std::set<std::string, std::less<>> taken;  // the keys whose current value is from there
+  // Keys that it has only after `proven_until`, and that may have had a record in a lost page.
+  std::vector<std::string> unproven;
 };
 
 }  // namespace rescue::etcd

@@ -15,6 +15,7 @@ struct OpenLeaf : LeafInFile {
   std::uint32_t position = 0;
 
   const LeafRecord& next() const { return content.records[position]; }
+  bool is_own() const { return !file->supplement; }
 };
 
 MergedRecord ToMergedRecord(const OpenLeaf& copy) {
@@ -39,13 +40,16 @@ bool AreEqualCopies(const OpenLeaf& a, const OpenLeaf& b) {
   return Equal(one.key, other.key) && ToMergedRecord(a).state() == ToMergedRecord(b).state();
 }
 
+bool IsUsable(const LeafRecord& it) {
+  return it.trust != Trust::kCorrupt && !kubernetes::IsCorrupt(it.record.value);
+}
+
 // Returns how likely the content of one of several different copies is.
 auto RateContent(const OpenLeaf& copy, std::span<const OpenLeaf* const> copies) {
   const LeafRecord& it = copy.next();
   const auto equal = std::ranges::count_if(
       copies, [&](const OpenLeaf* other) { return AreEqualCopies(copy, *other); });
-  const bool is_usable = it.trust != Trust::kCorrupt && !kubernetes::IsCorrupt(it.record.value);
-  return std::tuple(is_usable, it.trust, equal);
+  return std::tuple(IsUsable(it), it.trust, equal);
 }
 
 // Returns one of the copies that have the most likely content.
@@ -88,6 +92,51 @@ MergedRecord MergeCopies(std::span<const OpenLeaf* const> copies, const ScannedF
   merged.source = *best;
   merged.position = best->position;
   merged.is_disputed = is_disputed;
+  return merged;
+}
+
+// The supplement's copy wins only if the member's shows damage.
+void AddSupplement(const OpenLeaf& other, const OpenLeaf& own, MergedRecord& merged) {
+  using enum MergedRecord::InSupplement;
+  if (AreEqualCopies(own, other)) {
+    merged.in_supplement = kEqual;
+    merged.trust = std::max(merged.trust, other.next().trust);
+    merged.survived = std::max(merged.survived, other.leaf->compacted);
+    return;
+  }
+  const auto rate = [](const LeafRecord& it) {
+    return std::pair(IsUsable(it), std::min(it.trust, Trust::kLikely));
+  };
+  const bool is_same_key = Equal(own.next().record.key, other.next().record.key);
+  if (is_same_key && rate(other.next()) > rate(own.next())) {
+    const std::uint64_t survived = std::max(merged.survived, other.leaf->compacted);
+    merged = ToMergedRecord(other);
+    merged.survived = survived;
+  } else if (!is_same_key || rate(other.next()) == rate(own.next())) {
+    merged.is_disputed = true;
+  }
+  merged.in_supplement = kDifferent;
+}
+
+// Returns nullopt if only the supplement has the record, and that copy does not count.
+std::optional<MergedRecord> MergeWithSupplement(std::span<const OpenLeaf*> copies,
+                                                const ScannedFile* database,
+                                                std::uint64_t compacted) {
+  if (std::ranges::all_of(copies, &OpenLeaf::is_own)) return MergeCopies(copies, database);
+  const auto others = std::ranges::stable_partition(copies, &OpenLeaf::is_own);
+  const auto own = copies.first(copies.size() - others.size());
+  const OpenLeaf& other = *others.front();
+  const SupplementLimits& limits = *other.file->supplement;
+  const std::uint64_t main = other.next().record.revision.main;
+  MergedRecord merged = own.empty() ? ToMergedRecord(other) : MergeCopies(own, database);
+  if (own.empty()) {
+    merged.in_supplement = MergedRecord::InSupplement::kOnlyThere;
+    merged.is_compacted = !limits.wanted.Contains(main);
+    if (main > limits.last || (merged.is_compacted && main > compacted)) return std::nullopt;
+  } else if (main <= limits.last) {
+    AddSupplement(other, **std::ranges::find(own, merged.source.leaf, &OpenLeaf::leaf), merged);
+  }
+  if (merged.is_supplied() && main > limits.last_undisputed) merged.is_disputed = true;
   return merged;
 }
 
@@ -196,9 +245,10 @@ Status KeyMerge::ForEach(std::uint64_t first, std::uint64_t last,
     if (lowest->main >= first) {
       const bool is_skipped = open.FindCopies(*lowest, copies) || *lowest < first_kept_;
       if (copies.size() > 1) RETURN_IF_ERROR(open.ReadIfDifferent(copies));
-      MergedRecord merged = MergeCopies(copies, database_);
-      merged.is_compacted = is_skipped && lowest->main <= compacted_;
-      visit(merged);
+      if (auto merged = MergeWithSupplement(copies, database_, compacted_)) {
+        if (is_skipped && lowest->main <= compacted_) merged->is_compacted = true;
+        visit(*merged);
+      }
     }
     open.MovePast(*lowest);
   }

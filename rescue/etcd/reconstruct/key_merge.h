@@ -27,10 +27,14 @@ struct MergedRecord {
   bool is_compacted = false;     // A leaf or a tree shows that a compaction has removed it.
   std::uint64_t survived = 0;    // It was still there after this compaction.
 
+  // How the supplement's copy compares with the member's.
+  enum class InSupplement : std::uint8_t { kAbsent, kEqual, kDifferent, kOnlyThere };
+  InSupplement in_supplement = InSupplement::kAbsent;
   // If this is set, `record` lacks its value and raw bytes, which only source.Read() returns.
   std::optional<std::uint64_t> value_digest = {};
 
   KeyState state() const;
+  bool is_supplied() const { return source.file != nullptr && source.file->supplement; }
 };
 
 class KeyMerge {

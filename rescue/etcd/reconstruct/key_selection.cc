@@ -27,11 +27,7 @@ class KeyTreeBuilder {
   void Add(const MergedRecord& it) {
     if (it.source.leaf != source_.leaf) Flush();
     if (it.source.leaf == nullptr) return Copy(it.record);
-    if (positions_.empty()) {
-      const auto key = EncodeRevision(it.record.revision);
-      first_key_ =
-          ToBytes(ByteView(key).first(it.record.tombstone ? kTombstoneSize : kRevisionSize));
-    }
+    if (positions_.empty()) first_key_ = EncodeRecordKey(it.record);
     source_ = it.source;
     positions_.push_back(it.position);
   }
@@ -48,7 +44,7 @@ class KeyTreeBuilder {
   void Flush() {
     const LeafInFile source = std::exchange(source_, {});
     if (source.leaf == nullptr) return;
-    if (source.file == &database_ && source.leaf->is_whole &&
+    if (source.file == &database_ && source.leaf->is_whole && !source.leaf->is_corrected &&
         positions_.size() == source.leaf->count) {
       tree_.AddLeafPage(source.leaf->page, std::move(first_key_));
     } else if (const auto content = source.Read()) {
@@ -62,7 +58,10 @@ class KeyTreeBuilder {
   void Copy(const KeyRecord& record) {
     copied_bytes_ += record.raw_value.size();
     if (copied_bytes_ <= kMaxCopiedBytes) {
-      tree_.AddRecord(ToBytes(record.raw_key), ToBytes(record.raw_value));
+      Bytes key = EncodeRecordKey(record);
+      const bool is_sound = IsSoundRecord(key, record.raw_value);
+      tree_.AddRecord(std::move(key),
+                      is_sound ? ToBytes(record.raw_value) : EncodeRecordValue(record));
     } else if (status_) {
       status_ = TooManyRecords("too many records would have to be copied");
     }
@@ -80,13 +79,13 @@ class KeyTreeBuilder {
 // The doubts about keys that no later record has settled yet.
 class OpenDoubts {
  public:
-  void Add(std::string_view key, std::uint64_t revision, Harm harm) {
+  void Add(std::string_view key, std::uint64_t revision, Harm harm, bool may_be_deleted = false) {
     if (harm < Harm::kLost && doubts_.size() >= AffectedKeys::kMaxNames) {
       is_complete_ = false;
       return;
     }
     hashes_[QuickHash(key) % hashes_.size()] = true;
-    doubts_[std::string(key)].push_back({revision, harm});
+    doubts_[std::string(key)].push_back({revision, harm, may_be_deleted});
   }
 
   // Returns true if the key is known to have been written after this revision.
@@ -109,6 +108,11 @@ class OpenDoubts {
     for (const auto& [key, doubts] : doubts_) {
       const Doubt worst = std::ranges::max(doubts, {}, &Doubt::harm);
       selected.affected.Add(key, worst.harm);
+      const auto is_mild = [](const Doubt& it) {
+        return it.may_be_deleted || it.harm == Harm::kUnverified;
+      };
+      if (worst.may_be_deleted && std::ranges::all_of(doubts, is_mild))
+        selected.affected.may_be_deleted.insert(key);
       if (worst.harm >= Harm::kLost) lost_revisions.insert(worst.revision);
     }
     selected.lost_revisions = lost_revisions.size();
@@ -119,6 +123,7 @@ class OpenDoubts {
   struct Doubt {
     std::uint64_t revision = 0;  // A record of the key from this revision on settles it.
     Harm harm = Harm::kUnverified;
+    bool may_be_deleted = false;
   };
   using Doubts = std::map<std::string, std::vector<Doubt>, std::less<>>;
 
@@ -178,8 +183,13 @@ class ValueDecoder {
 class KeySelector {
  public:
   KeySelector(const ScannedFile& database, const KeyMerge& pages, const Coverage& coverage,
-              const WalFill& fill, ValueDecoder& decoder)
-      : pages_(pages), coverage_(coverage), fill_(fill), decoder_(decoder), tree_(database) {}
+              const WalFill& fill, const LastCommit& commit, ValueDecoder& decoder)
+      : pages_(pages),
+        coverage_(coverage),
+        fill_(fill),
+        commit_(commit),
+        decoder_(decoder),
+        tree_(database) {}
 
   Result<SelectedKeys> Select() {
     for (const KeyDoubt& it : fill_.doubts) doubts_.Add(it.key, it.revision, it.harm);
@@ -294,6 +304,9 @@ class KeySelector {
   bool IsDeleted(const MergedRecord& it) {
     const std::uint64_t main = it.record.revision.main;
     if (it.record.tombstone) return main < compacted() || it.is_compacted;
+    const bool has_expired =
+        it.record.lease != 0 && commit_.leases && !commit_.leases->contains(it.record.lease);
+    if (has_expired && it.is_supplied() && !IsFollowedByWal(it)) return true;
     return it.is_compacted && !fill_.explained.ContainsAll(main, compacted()) &&
            !doubts_.HasLostWriteAfter(AsText(it.record.key), main) && !MayBeOverwrittenAfterWal(it);
   }
@@ -319,11 +332,17 @@ class KeySelector {
     doubts_.Settle(key, main);
     if (!JudgeValue(it)) return;
     if (is_old && !key.empty() && !it.record.tombstone && !IsFollowedByWal(it)) {
-      doubts_.Add(key, main + 1, Harm::kUncertain);
+      doubts_.Add(key, main + 1, Harm::kUncertain, /*may_be_deleted=*/true);
     }
     if (!it.is_linked && !selected_.first_restored) selected_.first_restored = main;
     if (is_old && !it.is_linked && it.survived < compacted()) selected_.has_old_damage = true;
     if (it.record.lease != 0 || !leases_.empty()) NoteLease(key, it.record.lease);
+    if (it.is_supplied() && !it.record.tombstone && !key.empty()) {
+      selected_.supplied.emplace(key);
+    } else if (const auto earlier = selected_.supplied.find(key);
+               earlier != selected_.supplied.end()) {
+      selected_.supplied.erase(earlier);
+    }
     ++selected_.records;
     tree_.Add(it);
   }
@@ -346,13 +365,20 @@ class KeySelector {
     const bool is_from_wal = it.source.leaf == nullptr;
     const bool is_doubted = it.is_disputed || (it.trust == Trust::kSuspect && !it.has_second_copy);
     const bool is_plausible = it.trust == Trust::kCertain || it.has_second_copy;
-    if ((is_plausible && !is_doubted) || (!is_from_wal && fill_.verified.Contains(main)))
+    // The WAL confirms the value of a record, but not its version or its creation.
+    const bool has_wrong_numbers = is_doubted && !is_from_wal && it.source.leaf->is_corrected;
+    if ((is_plausible && !is_doubted) ||
+        (!is_from_wal && !has_wrong_numbers && fill_.verified.Contains(main)))
       return true;
     selected_.has_old_damage = selected_.has_old_damage || is_doubted;
     decoded_bytes_ += it.value_digest ? LengthIn(*it.value_digest) : it.record.value.size();
     const bool is_decoded = trusts_decoder_ && !is_from_wal &&
                             (is_doubted || !it.is_linked || decoded_bytes_ <= kMaxDecodedBytes);
     const bool is_corrupt = is_decoded && decoder_.IsCorrupt(it);
+    // The supplement may have been copied after the damage, so its copy does not replace the decoding.
+    const bool is_confirmed =
+        it.is_supplied() || it.in_supplement == MergedRecord::InSupplement::kEqual;
+    if (is_confirmed && !is_corrupt && !is_doubted) return true;
     doubts_.Add(key, main + 1,
                 is_corrupt   ? Harm::kCorrupt
                 : is_doubted ? Harm::kUncertain
@@ -374,6 +400,7 @@ class KeySelector {
   const KeyMerge& pages_;
   const Coverage& coverage_;
   const WalFill& fill_;
+  const LastCommit& commit_;
   ValueDecoder& decoder_;
   std::vector<bool> is_superseded_;  // for each record up to the compaction
   std::size_t position_ = 0;
@@ -388,16 +415,17 @@ class KeySelector {
 }  // namespace
 
 Result<SelectedKeys> SelectKeys(const ScannedFile& database, const KeyMerge& pages,
-                                const Coverage& coverage, const WalFill& fill) {
+                                const Coverage& coverage, const WalFill& fill,
+                                const LastCommit& commit) {
   ValueDecoder decoder;
   {
     ASSIGN_OR_RETURN(SelectedKeys keys,
-                     KeySelector(database, pages, coverage, fill, decoder).Select());
+                     KeySelector(database, pages, coverage, fill, commit, decoder).Select());
     ASSIGN_OR_RETURN(const std::size_t corrupt, decoder.ReadPending());
     if (corrupt == 0) return keys;
   }
   // Which values are decoded does not depend on the results, so all answers are known now.
-  return KeySelector(database, pages, coverage, fill, decoder).Select();
+  return KeySelector(database, pages, coverage, fill, commit, decoder).Select();
 }
 
 }  // namespace rescue::etcd

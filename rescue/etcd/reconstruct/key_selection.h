@@ -16,6 +16,7 @@ struct SelectedKeys {
   std::optional<std::uint64_t> first_restored;  // the lowest revision that this tree lacks
   bool drops_linked = false;                    // It leaves out a corrupt or deleted key of it.
 
+  std::set<std::string, std::less<>> supplied;  // the keys whose last record is the supplement's
   AffectedKeys affected;
   std::uint64_t lost_revisions = 0;  // to which the lost and corrupt keys are owed
   // Writes were lost among old records, where the WAL cannot confirm values.
@@ -24,6 +25,7 @@ struct SelectedKeys {
 
 // `database` is the file that gets the tree. Error: "too-many-records" (kDataDamaged).
 Result<SelectedKeys> SelectKeys(const ScannedFile& database, const KeyMerge& pages,
-                                const Coverage& coverage, const WalFill& fill);
+                                const Coverage& coverage, const WalFill& fill,
+                                const LastCommit& commit);
 
 }  // namespace rescue::etcd

@@ -18,12 +18,20 @@ struct KeyTree {
   std::uint64_t scheduled = 0;  // the same, or that of a compaction in progress
 };
 
-// A database file, or a leftover copy of one.
+// How far the records of a supplement count (supplement.h).
+struct SupplementLimits {
+  RevisionSet wanted;  // Only here can the member lack a record that was not compacted.
+  std::uint64_t last = ~std::uint64_t{0};
+  std::uint64_t last_undisputed = ~std::uint64_t{0};
+};
+
+// A database file, a leftover copy of it, or a supplement.
 struct ScannedFile {
   std::unique_ptr<ReadableFile> file;
   bolt::Meta meta;
   PageScan scan;
   Revision first_kept;  // A tree shows that everything below this revision was compacted.
+  std::optional<SupplementLimits> supplement = {};
 };
 
 // Notes in each leaf what the branches and the `trees` say about it. `opened` is the root page of

@@ -5,6 +5,7 @@
 #include "rescue/etcd/mvcc/wal_interpreter.h"
 #include "rescue/etcd/reconstruct/key_selection.h"
 #include "rescue/etcd/reconstruct/root_state.h"
+#include "rescue/etcd/reconstruct/supplement.h"
 
 namespace rescue::etcd {
 namespace {
@@ -41,17 +42,21 @@ class Reconstructor {
  public:
   explicit Reconstructor(const DamagedMember& member) : member_(member) {}
 
-  Result<std::optional<Reconstruction>> Run() {
+  Result<std::optional<Reconstruction>> Run(std::unique_ptr<ReadableFile> supplement) {
     RETURN_IF_ERROR(ScanFiles());
     if (!HasEvidence()) return std::nullopt;
     ChooseRoots();
     RETURN_IF_ERROR(ReadLastCommit());
     RETURN_IF_ERROR(FindLastCompaction());
-    ASSIGN_OR_RETURN(const Coverage coverage, MeasureCoverage(files_, compacted_));
+    ASSIGN_OR_RETURN(Coverage coverage, MeasureCoverage(files_, compacted_));
+    if (supplement) RETURN_IF_ERROR(AddSupplement(std::move(supplement), coverage));
     const KeyMerge pages(files_, compacted_);
-    ASSIGN_OR_RETURN(const WalFill fill, Fill(pages, coverage));
+    ASSIGN_OR_RETURN(WalFill fill, Fill(pages, coverage));
+    if (result_.supplement) {
+      for (const std::string& key : result_.supplement->unproven) fill.doubts.push_back({key});
+    }
     if (fill.consistent_index == 0) return std::nullopt;
-    ASSIGN_OR_RETURN(SelectedKeys keys, SelectKeys(files_.front(), pages, coverage, fill));
+    ASSIGN_OR_RETURN(SelectedKeys keys, SelectKeys(files_.front(), pages, coverage, fill, commit_));
     if (keys.records == 0 && (roots_.empty() || !fill.holes.empty())) return std::nullopt;
 
     const StateTarget target{fill.consistent_index,
@@ -73,24 +78,38 @@ class Reconstructor {
     std::vector<std::string> paths = {member_.backend_path};
     std::ranges::copy(member_.other_databases | std::views::take(kMaxLeftovers),
                       std::back_inserter(paths));
-    files_.reserve(paths.size());  // The root pages point to their files.
+    files_.reserve(paths.size() + 1);  // The root pages point to their files.
     for (const std::string& path : paths) RETURN_IF_ERROR(ScanFile(path));
     return {};
   }
 
-  Status ScanFile(const std::string& path) {
-    const bool is_database = files_.empty();
-    ScannedFile& file = files_.emplace_back();
-    ASSIGN_OR_RETURN(file.file, member_.data.Open(path));
-    ASSIGN_OR_RETURN(file.meta, ReadOrGuessMeta(*file.file));
+  Status AddFile(std::unique_ptr<ReadableFile> opened) {
     const auto unreadable =
-        is_database ? member_.unreadable_pages : std::span<const bolt::PageRun>();
+        files_.empty() ? member_.unreadable_pages : std::span<const bolt::PageRun>();
+    ScannedFile& file = files_.emplace_back();
+    file.file = std::move(opened);
+    ASSIGN_OR_RETURN(file.meta, ReadOrGuessMeta(*file.file));
     ASSIGN_OR_RETURN(file.scan, ScanPages(*file.file, file.meta.page_size, unreadable));
     // The meta page may be older or newer than the file's length.
     const std::uint64_t pages = file.file->size() / file.meta.page_size;
     file.meta.high_water_mark = std::max<std::uint64_t>(
         {std::min(file.meta.high_water_mark, pages), file.scan.used_pages, 2});
+    return {};
+  }
 
+  Status AddSupplement(std::unique_ptr<ReadableFile> file, Coverage& coverage) {
+    RETURN_IF_ERROR(AddFile(std::move(file)));
+    const bool was_restored = member_.log && BeganWithARestore(*member_.log);
+    ASSIGN_OR_RETURN(result_.supplement,
+                     AdmitSupplement(files_, compacted_, was_restored, coverage));
+    return {};
+  }
+
+  Status ScanFile(const std::string& path) {
+    const bool is_database = files_.empty();
+    ASSIGN_OR_RETURN(auto opened, member_.data.Open(path));
+    RETURN_IF_ERROR(AddFile(std::move(opened)));
+    ScannedFile& file = files_.back();
     ASSIGN_OR_RETURN(auto roots, ReadRootPages(file));
     std::erase_if(roots, [this](const RootPage& root) { return IsOfFormerCluster(root); });
     roots.resize(std::min(roots.size(), kMaxRootPages));
@@ -200,6 +219,7 @@ class Reconstructor {
 
   void MeasureLoss(const WalFill& fill, SelectedKeys& keys, std::vector<std::string> doubts) {
     DatabaseLoss& loss = result_.loss;
+    if (result_.supplement) result_.supplement->taken = std::move(keys.supplied);
     loss.keys = std::move(keys.affected);
     loss.doubts = std::move(doubts);
     loss.has_gaps = !fill.holes.empty() || fill.has_unknown_end;
@@ -243,8 +263,9 @@ class Reconstructor {
 
 }  // namespace
 
-Result<std::optional<Reconstruction>> Reconstruct(const DamagedMember& member) {
-  auto result = Reconstructor(member).Run();
+Result<std::optional<Reconstruction>> Reconstruct(const DamagedMember& member,
+                                                  std::unique_ptr<ReadableFile> supplement) {
+  auto result = Reconstructor(member).Run(std::move(supplement));
   if (!result && result.error().kind == ErrorKind::kDataDamaged) return std::nullopt;
   return result;
 }

@@ -10,6 +10,7 @@ namespace rescue::etcd {
 struct Reconstruction {
   edit::EditList edits;
   DatabaseLoss loss;
+  std::optional<SupplementUse> supplement;
   bool uses_wal = false;  // False: there is no WAL, or it has another history.
   // The pages have writes where the WAL has different ones, or have none of the WAL's writes.
   bool may_have_diverged = false;
@@ -18,6 +19,7 @@ struct Reconstruction {
 };
 
 // Returns nullopt if the files hold nothing to work with.
-Result<std::optional<Reconstruction>> Reconstruct(const DamagedMember& member);
+Result<std::optional<Reconstruction>> Reconstruct(
+    const DamagedMember& member, std::unique_ptr<ReadableFile> supplement = nullptr);
 
 }  // namespace rescue::etcd

@@ -5,6 +5,7 @@
 #include "rescue/common/edit/overlay.h"
 #include "rescue/etcd/bolt/transaction.h"
 #include "rescue/etcd/inspect/diagnosis.h"
+#include "rescue/etcd/inspect/recovery.h"
 #include "rescue/etcd/mvcc/history_testing.h"
 #include "rescue/etcd/raftlog/continuation.h"
 #include "rescue/etcd/reconstruct/reconstruct.h"
@@ -114,7 +115,7 @@ class Member {
     Findings findings;
     findings.backend_path = kBackendPath;
     findings.log = raftlog::ReadLog(files_, kLogDirectory).value();
-    const Reconstruction result = Reconstruct(files_, findings).value().value();
+    const Reconstruction result = Reconstruct(AsDamagedMember(files_, findings)).value().value();
     const auto after = edit::MakeOverlay(files_, result.edits).value();
     Repaired repaired{{}, ReadBackend(*after, kBackendPath).value().compacted, result.loss};
     for (const auto& [key, value] : testing::RecordsOf(*after)) {

@@ -9,6 +9,7 @@
 #include "rescue/etcd/bolt/page.h"
 #include "rescue/etcd/bolt/transaction.h"
 #include "rescue/etcd/inspect/findings.h"
+#include "rescue/etcd/inspect/recovery.h"
 #include "rescue/etcd/mvcc/history_testing.h"
 #include "rescue/etcd/plan/plan.h"
 #include "rescue/etcd/raftlog/continuation.h"
@@ -259,7 +260,7 @@ Restored WithoutLeaves(const std::string& kept, const std::string& lost, std::si
     entries.resize(entries.size() - tail.size());
     findings.log->end.kind = raftlog::LogEndKind::kDamaged;
   }
-  const Reconstruction result = Reconstruct(files, findings).value().value();
+  const Reconstruction result = Reconstruct(AsDamagedMember(files, findings)).value().value();
   const auto after = edit::MakeOverlay(files, result.edits).value();
   Restored restored{"", !result.loss.has_gaps && result.loss.keys.names.empty()};
   for (const auto& [key, value] : RecordsOf(*after)) {

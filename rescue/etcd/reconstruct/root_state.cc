@@ -288,13 +288,12 @@ Result<std::vector<RootPage>> ReadRootPages(const ScannedFile& file) {
   return roots;
 }
 
-Result<std::set<std::uint64_t>> ReadLeaseIds(const RootPage& root) {
+Result<std::optional<std::set<std::uint64_t>>> ReadLeaseIds(const RootPage& root) {
   ASSIGN_OR_RETURN(const SmallBucket leases, ReadSmallBucket(root.database(), "lease"));
+  if (!leases.is_intact) return std::nullopt;
   std::set<std::uint64_t> ids;
   for (const auto& [key, value] : leases.records) {
-    if (const auto id = ByteReader(AsBytes(key)).Read<ub64>(); id && leases.is_intact) {
-      ids.insert(id->Get());
-    }
+    if (const auto id = ByteReader(AsBytes(key)).Read<ub64>()) ids.insert(id->Get());
   }
   return ids;
 }

@@ -26,8 +26,8 @@ struct RootPage {
 // Returns the usable root pages of a file, the most recent first.
 Result<std::vector<RootPage>> ReadRootPages(const ScannedFile& file);
 
-// Returns none if the bucket is corrupt.
-Result<std::set<std::uint64_t>> ReadLeaseIds(const RootPage& root);
+// Returns nullopt if the bucket is corrupt.
+Result<std::optional<std::set<std::uint64_t>>> ReadLeaseIds(const RootPage& root);
 
 struct RootState {
   SmallBuckets buckets;

@@ -48,6 +48,18 @@ bool HasWritingBranches(const Operation& operation) {
          std::ranges::any_of(operation.failure, writes);
 }
 
+// Returns true if no request has written the revision, and this one puts its value under a key of the same length.
+bool HasCorruptName(const KeyRequest& request, const RevisionRecords& revision) {
+  if (revision.writer || revision.records.size() != 1) return false;
+  const HeldRecord& held = revision.records.front();
+  bool found = false;
+  ForEachWrite(request, [&](const Operation& write) {
+    found = found || (!write.value.empty() && write.key.size() == held.key.size() &&
+                      DigestOf(write.value) == held.state.value);
+  });
+  return found;
+}
+
 class SegmentReplayer {
  public:
   SegmentReplayer(const ReplayEvidence& evidence, std::uint64_t revision, Presume presume)
@@ -203,7 +215,7 @@ class SegmentReplayer {
       wrote = true;
     } else if (effect.is_certain) {
       wrote = effect.may_write;
-    } else if (fits || is_other) {
+    } else if (fits || (is_other && !(is_counted && HasCorruptName(write.request(), *held)))) {
       wrote = fits;
     }
     const bool is_presumed = !wrote;

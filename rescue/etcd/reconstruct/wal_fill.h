@@ -16,9 +16,9 @@ namespace rescue::etcd {
 
 // The most recent root page.
 struct LastCommit {
-  StoredRules rules;                           // with its consistent index, or 0 without one
-  std::optional<std::uint64_t> last_revision;  // if its tree shows that
-  std::set<std::uint64_t> leases;
+  StoredRules rules;                              // with its consistent index, or 0 without one
+  std::optional<std::uint64_t> last_revision;     // if its tree shows that
+  std::optional<std::set<std::uint64_t>> leases;  // if their bucket is intact
 };
 
 struct FillSources {

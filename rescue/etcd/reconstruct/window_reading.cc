@@ -9,8 +9,8 @@ class LeaseStates {
  public:
   LeaseStates(std::span<const WalRequest> window, const LastCommit& commit, bool knows_all)
       : knows_all_(knows_all) {
-    if (knows_all) return;
-    for (const std::uint64_t lease : commit.leases) exists_[lease] = Fact::Yes();
+    if (knows_all || !commit.leases) return;
+    for (const std::uint64_t lease : *commit.leases) exists_[lease] = Fact::Yes();
     for (const WalRequest& it : window) {
       if (it.request.kind == RequestKind::kLeaseGrant) exists_.erase(it.request.lease);
     }

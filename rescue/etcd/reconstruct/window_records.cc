@@ -1,26 +1,13 @@
 // Turns explained writes into records, and unexplained ones into doubts.
-#include "rescue/common/base/proto.h"
 #include "rescue/etcd/reconstruct/older_wal.h"
 #include "rescue/etcd/reconstruct/window_fill.h"
 
 namespace rescue::etcd {
 namespace {
 
-// mvccpb.KeyValue, as etcd encodes it.
-SuppliedRecord EncodeRecord(const Revision& revision, const WrittenRecord& record, bool is_exact) {
-  std::string encoded;
-  ProtoWriter writer(encoded);
-  writer.add_bytes(1, record.key.data(), record.key.size());
-  if (!record.deletes()) {
-    writer.add_uint64(2, record.state.created);
-    writer.add_uint64(3, record.state.modified);
-    writer.add_uint64(4, record.state.version);
-    if (!record.value->empty()) writer.add_bytes(5, ProtoView(*record.value));
-    if (record.state.lease != 0) writer.add_uint64(6, record.state.lease);
-  }
-  const auto key = EncodeRevision(revision);
-  return {ToBytes(ByteView(key).first(record.deletes() ? kTombstoneSize : kRevisionSize)),
-          EncodedBytes(encoded), is_exact};
+SuppliedRecord EncodeRecord(const Revision& revision, const WrittenRecord& written, bool is_exact) {
+  const KeyRecord record = RecordOf(revision, written);
+  return {EncodeRecordKey(record), EncodeRecordValue(record), is_exact};
 }
 
 }  // namespace

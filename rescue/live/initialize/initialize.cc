@@ -60,6 +60,9 @@ Result<etcd::WayOut> FindBestWay(Request request, const StoreEnd& store, Observe
   };
   Outcome outcome;
   RETURN_IF_ERROR(Run(request, observer, outcome));
+  // A merge may bring deleted keys back, which needs an operator.
+  std::erase_if(ways,
+                [](const etcd::WayOut& way) { return way.kind == etcd::WayOut::Kind::kMerge; });
   return ways.empty() ? etcd::WayOut{.kind = etcd::WayOut::Kind::kRestore} : ways.front();
 }
 

@@ -143,7 +143,7 @@ Result<session::Request> RequestFor(session::Command command, const RescueWords&
       return Fail(ErrorKind::kUsage, "usage", "--hash-at: invalid revision: " + words.hash_at);
     }
   }
-  if (!request.change.backup.from.empty()) {
+  if (request.change.backup.restores()) {
     if (words.has_strategy && request.change.options.strategy != etcd::Strategy::kRestore) {
       return Fail(ErrorKind::kUsage, "not-for-strategy",
                   "--from can only be used with --strategy restore");
@@ -156,7 +156,7 @@ Result<session::Request> RequestFor(session::Command command, const RescueWords&
 // A backup's data are to begin on a machine where nothing says who it is.
 bool LacksNames(const Status& status, const RescueWords& words) {
   const session::ChangeRequest& change = words.places.request.change;
-  return !status && status.error().code == "no-name" && !change.backup.from.empty() &&
+  return !status && status.error().code == "no-name" && change.backup.restores() &&
          change.options.name.empty() && change.options.peer_urls.empty();
 }
 
@@ -299,11 +299,11 @@ Status Conversation::Work() {
   request_->before_undo = command_ == session::Command::kUndo && only_shows_;
   if (request_->disk) request_->disk->unlocked = &unlocked_;
   session::ChangeRequest& change = request_->change;
-  change.recommend = change.backup.from.empty()
+  change.recommend = !change.backup.restores()
                          ? command_ == session::Command::kPlan && !words_.has_strategy &&
                                change.confirmed_plan.empty()
                          : is_person_;
-  change.advise = json_ && only_shows_ && change.backup.from.empty();
+  change.advise = json_ && only_shows_ && !change.backup.restores();
   if (may_write_ && asks_) {
     request_->confirm = [this] {
       Console out(STDOUT_FILENO);
@@ -483,7 +483,7 @@ int Conversation::SayNoRescueIsNeeded(const Error& refusal) const {
     report::SayCure(diagnosis.first(), lines);
   }
   // The operator may know that this cluster has lost its data.
-  if (!words_.places.request.change.backup.from.empty() && !words_.next.apply.empty()) {
+  if (words_.places.request.change.backup.restores() && !words_.next.apply.empty()) {
     const node::NodeCommand stop = node::StopCommand(outcome_.host);
     Steps steps = {Heading(
         "to replace its data with the backup, stop etcd on every member, and restore it here")};

@@ -129,7 +129,7 @@ void AcceptHeader(const std::string& code, Attempt& attempt) {
 std::vector<Attempt> Resolve(Attempt attempt, const Outcome& outcome, const Error& error) {
   const std::string& code = error.code;
   session::ChangeRequest& change = attempt.request.change;
-  const bool has_backup = !change.backup.from.empty();
+  const bool has_backup = change.backup.restores();
   const bool lacks_name = code == "no-name" && has_backup;
   const auto own = lacks_name || code == "no-peer-url" ? NamesOfThisMachine() : std::nullopt;
   if (own) {

@@ -4,7 +4,6 @@
 
 #include "rescue/advice/node/quota.h"
 #include "rescue/etcd/inspect/diagnosis.h"
-#include "rescue/etcd/inspect/online_inspection.h"
 #include "rescue/etcd/inspect/startup_simulator.h"
 #include "rescue/etcd/mvcc/usage.h"
 #include "rescue/repair/datadir/changing_files.h"
@@ -69,6 +68,7 @@ causes::Corruption FindCorruption(const etcd::Findings& findings) {
       keep_first(corruption.wal, damage.text);
     } else {
       keep_first(corruption.database, DescribeDatabaseDamage(findings, damage.text));
+      corruption.is_served = !findings.recovery.is_fatal && !etcd::HasFatalDamage(findings);
     }
   }
   corruption.skips_writes = findings.log && findings.backend && !HasCorruptRecord(findings) &&
@@ -177,8 +177,8 @@ MemberData ReadMemberData(const datadir::Target& target, bool is_running, bool c
   }
   if (!data.findings || !check_database) return data;
   auto verdict = etcd::CheckBesideEtcd(*target.data, *data.findings);
-  data.is_database_checked = verdict && verdict->is_complete;
-  if (verdict) data.database_damage = std::move(verdict->damage);
+  data.is_database_checked = verdict && !verdict->confirmed_values.empty();
+  if (verdict) data.online = *std::move(verdict);
   return data;
 }
 
@@ -203,6 +203,8 @@ causes::Data DescribeData(const etcd::Findings& findings, bool is_settled) {
   } else if (HasCorruptRecord(findings)) {
     data.corruption.wal = fmt::format("{}: {}", findings.log->end.path, findings.log->end.reason);
   }
+  data.corruption.zeroed_key = findings.recovery.zeroed_key;
+  if (is_settled && findings.check) data.confirmed_values = etcd::DescribeConfirmedValues(findings);
   return data;
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "rescue/advice/causes/observations.h"
+#include "rescue/etcd/inspect/online_inspection.h"
 #include "rescue/repair/datadir/data_dir.h"
 
 namespace rescue::observe {
@@ -11,7 +12,7 @@ struct MemberData {
   Result<etcd::Findings> findings;
   // The files did not change while they were read, or the findings show no damage.
   bool is_settled = false;
-  std::string database_damage;  // found by the check that works beside a running etcd
+  std::optional<etcd::OnlineVerdict> online;  // of the check that works beside a running etcd
   bool is_database_checked = false;
 };
 

@@ -43,8 +43,11 @@ class Observer {
     if (!data.findings) return TakeError(data.findings.error());
     TakeFindings(result_.findings.emplace(*std::move(data.findings)), data.is_settled,
                  data.is_database_checked);
-    if (!data.database_damage.empty())
-      seen().data.corruption.database = std::move(data.database_damage);
+    if (!data.online) return;
+    seen().data.confirmed_values = std::move(data.online->confirmed_values);
+    if (data.online->damage.empty()) return;
+    seen().data.corruption.database = std::move(data.online->damage);
+    seen().data.corruption.is_served = !data.online->is_fatal;
   }
 
   void TakeError(const Error& error) {

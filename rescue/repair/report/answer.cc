@@ -163,6 +163,23 @@ bool OffersDeletion(const Outcome& outcome) {
          outcome.disk->preparation.full->disposable_files > 0 && !outcome.options.remove_disposable;
 }
 
+// Returns the repair with records of the backup, if that loses less than the planned restore.
+const etcd::WayOut* FindBetterMerge(const Outcome& outcome) {
+  const bool is_best =
+      !outcome.ways_out.empty() && outcome.ways_out.front().kind == etcd::WayOut::Kind::kMerge;
+  return is_best ? outcome.ways_out.data() : nullptr;
+}
+
+void OfferMerge(const etcd::WayOut& way, const std::string& apply, Lines& lines) {
+  lines.push_back(
+      {"better",
+       Offer("repair this member, and take only what it lacks from {}[ (<--merge>)]", way.source),
+       false, AnswerLine::Weight::kStrong});
+  if (!way.supplied.empty()) lines.push_back({"kept", way.supplied});
+  lines.push_back({"lost", way.loss});
+  if (!apply.empty()) lines.push_back({"next", apply + " --merge", true});
+}
+
 void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& next, Lines& lines) {
   const etcd::Plan& plan = *outcome.plan;
   const std::string survivor = SurvivorOf(outcome);
@@ -196,6 +213,10 @@ void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& nex
   lines.push_back({"", fmt::format("{} can be {} as a single-member cluster{}.", survivor,
                                    plan.compaction ? "compacted and run" : "recovered",
                                    plan.loss.none() ? "" : ", but some data is lost")});
+  const etcd::WayOut* const merge = FindBetterMerge(outcome);
+  if (merge != nullptr)
+    lines.back().text =
+        survivor + " can be restored, but a repair with the same backup loses less.";
   std::vector<Prose> warnings = plan.warnings;
   for (const std::string& line : plan.left_behind) std::erase(warnings, line);
   // The question covers members that were asked and did not respond.
@@ -222,8 +243,12 @@ void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& nex
     lines.push_back(
         {"note", fmt::format("apply would refuse now ({}): {}", refusal->code, refusal->hint)});
   } else if (command == Command::kPlan && !next.apply.empty()) {
-    lines.push_back({NextLabel(outcome.options), next.apply + AddedFlags(outcome), true});
+    lines.push_back({merge != nullptr ? "restore" : NextLabel(outcome.options),
+                     next.apply + AddedFlags(outcome), true});
   }
+  if (merge != nullptr)
+    OfferMerge(*merge, command == Command::kPlan && !outcome.apply_refusal ? next.apply : "",
+               lines);
 }
 
 // More than half of the former members serve without this one, as long as it does not tell them
@@ -251,6 +276,12 @@ void AnswerApply(const Outcome& outcome, const NextCommands& next, Lines& lines)
   SayRefusal(outcome, lines);
   std::ranges::move(PromiseLines(outcome), std::back_inserter(lines));
   SayPreparation(outcome, lines);
+  if (const etcd::WayOut* const merge = FindBetterMerge(outcome);
+      merge != nullptr && !outcome.was_shown) {
+    lines.push_back({"better", Offer("undo this restore, and repair the member with the same "
+                                     "backup[ (<--merge>)]. That loses {}",
+                                     merge->loss)});
+  }
   // Before the steps: without the old keys an API server would start, and read no Secret.
   if (outcome.built) List(lines, "warning", outcome.built->notes);
   List(lines, "warning", outcome.lasting_warnings);
@@ -296,6 +327,8 @@ void AnswerInspect(const Outcome& outcome, const NextCommands& next, Lines& line
       {lines.empty() ? "" : "data",
        fmt::format("{}; {}.", what, damage.empty() ? "no corruption found" : "CORRUPT")});
   List(lines, "corrupt", damage);
+  if (damage.empty() && findings.check)
+    lines.push_back({"checked", "database structure; " + etcd::DescribeConfirmedValues(findings)});
   SayPreparation(outcome, lines);
   if (findings.last_written != 0) {
     lines.push_back({"modified", fmt::format("{} (file modification time; copying can reset it)",
@@ -328,6 +361,10 @@ std::vector<AnswerLine> Answer(Command command, const Outcome& outcome, const Ne
   Lines lines;
   if (outcome.undone) {
     lines.push_back({"", "Undone: every changed file is exactly as it was before the rescue."});
+    if (outcome.keeps_zeros)
+      lines.push_back({"note",
+                       "the corrupt sectors that were overwritten with zeros stay so, and still "
+                       "count as corrupt"});
   } else if (command == Command::kUndo) {
     if (const auto* journal = NewestToUndo(outcome.journals)) {
       lines.push_back(

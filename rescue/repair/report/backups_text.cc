@@ -80,7 +80,9 @@ void SurvivorLines(const BackupListing& listing, TextLines& lines) {
                                     ? "the backup together with this member's WAL"
                                     : "restoring the backup";
     Row(lines, &way == listing.ways_out.data() ? "best way" : "otherwise", "{} loses {}",
-        way.kind == etcd::WayOut::Kind::kRepair ? "recovering this member" : restore, way.loss);
+        WordFor(way.kind, {"recovering this member", restore, restore,
+                           "repairing this member with the backup's records (--merge)"}),
+        way.loss);
   }
 }
 
@@ -93,7 +95,7 @@ std::string_view NameNewerSide(const BackupListing& listing) {
     if (way.kind == etcd::WayOut::Kind::kRepair) {
       has_repair = true;
       is_backup_ahead = way.lacks_saved_writes;
-    } else {
+    } else if (way.kind != etcd::WayOut::Kind::kMerge) {
       is_survivor_ahead = way.is_member_ahead;
     }
   }

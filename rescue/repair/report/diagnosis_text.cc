@@ -15,10 +15,14 @@ void SayEvidence(const causes::Cause& cause, std::vector<AnswerLine>& lines) {
 }
 
 void SayCoverage(const causes::Diagnosis& diagnosis, std::vector<AnswerLine>& lines) {
-  std::string text = fmt::format("{}", fmt::join(diagnosis.checked, ", "));
+  std::vector<std::string> checked = diagnosis.checked;
+  std::ranges::replace(checked, "database", "database structure");
+  std::string text = fmt::format("{}", fmt::join(checked, ", "));
+  if (!diagnosis.confirmed_values.empty()) text += "; " + diagnosis.confirmed_values;
   if (!diagnosis.unchecked.empty()) {
     text += fmt::format("; not available: {}", fmt::join(diagnosis.unchecked, ", "));
   }
+
   lines.push_back({"checked", std::move(text)});
 }
 

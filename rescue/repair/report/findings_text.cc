@@ -146,7 +146,11 @@ TextLines ToText(const etcd::SnapshotStatus& status) {
   if (!status.check) {
     Row(lines, "pages", "not checked");
   } else if (status.check->clean()) {
-    Row(lines, "pages", "{}, all intact", status.check->pages);
+    Row(lines, "pages", "{}, {}", status.check->pages,
+        status.check->flaws.empty() ? "all intact" : "all readable");
+    for (const auto& [page, reason] : status.check->flaws)
+      Row(lines, "", "page {} is corrupt: {}", page, reason);
+    Row(lines, "checked", "the structure, but no values");
   } else {
     Row(lines, "pages", "{}, {}", status.check->pages,
         Plural(status.check->problem_count, "# problem", "# problems"));

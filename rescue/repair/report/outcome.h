@@ -149,6 +149,7 @@ struct Verified : Applied {};
 
 struct Undone {
   std::optional<edit::UndoOutcome> undone;
+  bool keeps_zeros = false;  // in place of sectors that had failed their integrity check
 };
 
 struct Diagnosed {

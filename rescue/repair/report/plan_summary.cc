@@ -10,10 +10,11 @@ using Weight = AnswerLine::Weight;
 
 void AddKeptAndLost(const Outcome& outcome, Lines& lines) {
   const etcd::Plan& plan = *outcome.plan;
+  if (!plan.supplied.empty()) lines.push_back({"kept", plan.supplied});
   // Without a loss, the only entry of `lost` restates `at_risk`.
   if (plan.loss.none() && !plan.at_risk.empty() && plan.lost.size() <= 1) {
     if (outcome.applied) return;
-    lines.push_back({"kept", "every acknowledged write on this disk"});
+    lines.push_back({plan.supplied.empty() ? "kept" : "", "every acknowledged write on this disk"});
     if (outcome.findings) lines.push_back({"", etcd::DescribeLastChange(*outcome.findings)});
     lines.push_back({"at risk", plan.at_risk, false, Weight::kStrong});
     return;

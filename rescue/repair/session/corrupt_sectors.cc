@@ -3,6 +3,8 @@
 #include <sys/stat.h>
 
 #include "rescue/common/base/mounted_file_system.h"
+#include "rescue/common/base/whole_file.h"
+#include "rescue/etcd/inspect/zeroed_sectors.h"
 #include "rescue/unlock/disk/direct_file.h"
 
 namespace rescue::session {
@@ -153,7 +155,21 @@ void CorruptSectors::Watch(datadir::Target& target, std::uint64_t sector_size, b
       std::make_unique<Files>(*this, std::move(target.data), target.node->layout.data_directory);
 }
 
-Status CorruptSectors::Overwrite(const datadir::Target& target) {
+Status CorruptSectors::Record(const datadir::Target& target) const {
+  for (const auto& [inode, found] : found_) {
+    if (found.directory != target.node->layout.data_directory) continue;
+    ASSIGN_OR_RETURN(const auto record, etcd::RecordZeroedSectors(*target.data, found.path));
+    const auto& [path, content] = record;
+    ASSIGN_OR_RETURN(const bool is_recorded, Exists(*target.data, path));
+    if (!is_recorded)
+      RETURN_IF_ERROR(
+          WriteWhole(*target.data, path, KeptBeside(*target.data, 0600), AsBytes(content)));
+    RETURN_IF_ERROR(target.data->SyncDirectory("member"));
+  }
+  return {};
+}
+
+Status CorruptSectors::Overwrite(const datadir::Target& target, bool is_rehearsal) {
   std::vector<std::pair<disk::DirectFile, const Found*>> files;
   for (const auto& [inode, found] : found_) {
     if (found.directory != target.node->layout.data_directory) continue;
@@ -172,6 +188,7 @@ Status CorruptSectors::Overwrite(const datadir::Target& target) {
     }
     files.emplace_back(std::move(direct), &found);
   }
+  if (!is_rehearsal) RETURN_IF_ERROR(Record(target));
   for (const auto& [direct, found] : files) {
     for (const ByteRange& range : found->sectors) RETURN_IF_ERROR(direct.WriteZeros(range));
   }

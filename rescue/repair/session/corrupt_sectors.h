@@ -19,9 +19,9 @@ class CorruptSectors {
   // Replaces `target.data` with a file system that reports to this object, which must outlive it.
   // Without `reads_zeros`, a corrupt sector is a read error that names the cause.
   void Watch(datadir::Target& target, std::uint64_t sector_size, bool reads_zeros);
-  // Overwrites those of this watched data directory with zeros. Error: kRefused "plan-stale" if one
+  // Records those of this watched data directory, and then overwrites them with zeros. Error: kRefused "plan-stale" if one
   // passes the check now. Sectors that fail from here on are read errors.
-  Status Overwrite(const datadir::Target& target);
+  Status Overwrite(const datadir::Target& target, bool is_rehearsal);
 
   std::vector<report::CorruptFile> files() const;
 
@@ -33,6 +33,9 @@ class CorruptSectors {
     std::string path;       // in the data directory
     std::vector<ByteRange> sectors;
   };
+
+  // Saves the record of those of this watched data directory (inspect/zeroed_sectors.h).
+  Status Record(const datadir::Target& target) const;
 
   mutable std::mutex mutex_;              // several threads read a database
   std::map<std::uint64_t, Found> found_;  // by inode, because a restore renames the files

@@ -50,11 +50,11 @@ Status DiskPreparer::Attach(disk::Volume& volume, datadir::Target& target, disk:
   }
   if (NeedsPlan(request_.command)) initialized_bytes_ = volume.initialized_bytes();
   if (access != disk::Access::kReadWrite) return {};
-  const bool is_first = prepared_.empty();
-  if (prepared_.insert(target.node->layout.data_directory).second && OverwritesSectors()) {
-    RETURN_IF_ERROR(sectors_.Overwrite(target));
-  }
-  return is_first ? space_.DeleteOnDisk(volume) : Status();
+  // The record of the sectors needs some space.
+  if (prepared_.empty()) RETURN_IF_ERROR(space_.DeleteOnDisk(volume));
+  const bool is_new = prepared_.insert(target.node->layout.data_directory).second;
+  return is_new && OverwritesSectors() ? sectors_.Overwrite(target, /*is_rehearsal=*/false)
+                                       : Status();
 }
 
 Result<bool> DiskPreparer::MakeRoom(disk::Volume& volume, const datadir::Target& target,
@@ -65,7 +65,7 @@ Result<bool> DiskPreparer::MakeRoom(disk::Volume& volume, const datadir::Target&
 
 Status DiskPreparer::Review(const datadir::Target& target, report::Rehearsed& rehearsed) {
   if (access_ == disk::Access::kScratchView && OverwritesSectors()) {
-    RETURN_IF_ERROR(sectors_.Overwrite(target));
+    RETURN_IF_ERROR(sectors_.Overwrite(target, /*is_rehearsal=*/true));
   }
   const edit::EditList& edits = rehearsed.plan->edits;
   // A restore has checked its own room, and drafting its edits would read the old files.

@@ -2,6 +2,7 @@
 
 #include "rescue/etcd/backup/restore_loss.h"
 #include "rescue/repair/observe/repair.h"
+#include "rescue/repair/session/backup_source.h"
 
 namespace rescue::session {
 namespace {
@@ -26,6 +27,29 @@ Result<std::optional<etcd::OwnRepair>> FindOwnRepair(const datadir::Target& targ
   return etcd::OwnRepair{has_gaps ? "an unknown number of writes" : "", has_gaps};
 }
 
+// Returns nullopt unless the backup's records reduce the loss of the repair.
+Result<std::optional<etcd::OwnRepair>> TryMerge(const datadir::Target& target,
+                                                const etcd::Findings& old,
+                                                const backup::Source& source) {
+  const etcd::DatabaseLoss& alone = old.recovery.loss;
+  if (alone.none() || source.options.to_revision) return std::nullopt;
+  ASSIGN_OR_RETURN(
+      const etcd::Findings merged,
+      InspectWithBackup(*target.data, {.progress = {}, .node = old.node, .earlier = &old}, source));
+  const auto& use = merged.recovery.supplement;
+  const etcd::DatabaseLoss& rest = merged.recovery.loss;
+  if (!use || (use->taken.empty() && rest.has_gaps == alone.has_gaps && !rest.none()))
+    return std::nullopt;
+  ASSIGN_OR_RETURN(const etcd::Advice advice,
+                   observe::PlanEveryStrategy(target, *target.data, merged));
+  if (!advice.recommended) return std::nullopt;
+  const etcd::PlanOptions& options = advice.alternatives[*advice.recommended].options;
+  if (options.strategy == etcd::Strategy::kRebuild) return std::nullopt;
+  ASSIGN_OR_RETURN(const etcd::Plan plan, etcd::MakePlan(*target.data, merged, options));
+  return etcd::OwnRepair{plan.loss.none() ? "" : plan.lost.front().WithoutOptions(),
+                         plan.loss.has_gaps(), plan.supplied};
+}
+
 Result<etcd::OtherSource> DescribeRestore(const datadir::Target& target, const etcd::Findings& old,
                                           const backup::Source& source,
                                           const backup::RestorePlan& restore) {
@@ -35,7 +59,11 @@ Result<etcd::OtherSource> DescribeRestore(const datadir::Target& target, const e
       .replays_wal = restore.carries_log,
       .parting = restore.parting,
       .later_requests = etcd::Excess(plan.state.highest_revision, plan.state.revision)};
-  if (!plan.loss.none()) other.loss = plan.lost.front().WithoutOptions();
+  if (!plan.loss.none()) {
+    other.loss = plan.lost.front().WithoutOptions();
+    // A restore reports a backup that cannot be read, and does not depend on the merge.
+    other.merge = TryMerge(target, old, source).value_or(std::nullopt);
+  }
   if (other.parting) return other;
   ASSIGN_OR_RETURN(other.parting, backup::CompareWithBackup(*target.data, old, source));
   return other;

@@ -18,6 +18,7 @@
 #include "rescue/repair/datadir/node_etcd.h"
 #include "rescue/repair/observe/other_copies.h"
 #include "rescue/repair/report/next_steps.h"
+#include "rescue/repair/session/backup_source.h"
 #include "rescue/repair/session/bump_basis.h"
 #include "rescue/repair/session/change.h"
 #include "rescue/repair/session/compaction_checks.h"
@@ -83,13 +84,6 @@ class FromElsewhere final : public Change {
   Result<std::string> Apply(const Context& context, const Place& place, Applied& result) override;
 
  private:
-  // Where the backup is. `local` is the same as `files` if that is a file system of this machine.
-  struct Location {
-    const FileView* files = nullptr;
-    const RealFileSystem* local = nullptr;
-    std::string path;
-  };
-  Result<Location> Locate(const Request& request, const datadir::Target& target);
   Status OpenSource(const Request& request, const datadir::Target& target,
                     const etcd::Findings* old);
   void ReadBackupKeys(const Request& request, const datadir::Target& target,
@@ -102,8 +96,7 @@ class FromElsewhere final : public Change {
   void TakeRestored(const datadir::Target& target, const etcd::Findings& restored,
                     const std::string& node, Rehearsed& result) const;
 
-  std::optional<OpenBackups> elsewhere_;  // when it is not on the survivor's own disk
-  bool is_on_volume_ = false;
+  BackupLocation from_;
   std::string unreadable_;  // why the member that is replaced could not be read
   std::optional<backup::MemberBase> member_base_;  // if the source is another member's database
   backup::Source source_;
@@ -145,60 +138,28 @@ Result<std::string> FromElsewhere::Inspect(const Context& context, const Place& 
   return Fail(std::move(error));
 }
 
-Result<FromElsewhere::Location> FromElsewhere::Locate(const Request& request,
-                                                      const datadir::Target& target) {
-  const BackupOptions& options = request.change.backup;
-  elsewhere_.reset();
-  is_on_volume_ = false;
-  if (const datadir::Target* const member = options.open_member) {
-    return Location{member->data.get(), member->places.directory, ""};
-  }
-  const BackupPlace place = ParseBackupPlace(options.from);
-  const auto* const named = std::get_if<PathHere>(&place);
-  if (target.volume != nullptr && named != nullptr) {
-    std::string path =
-        std::filesystem::path(named->path).lexically_normal().relative_path().string();
-    if (path == ".") path.clear();
-    // If the disk is attached to another machine, the path may be one of that machine.
-    std::error_code error;
-    ASSIGN_OR_RETURN(const bool found, Exists(*target.volume, path));
-    is_on_volume_ = found || !std::filesystem::exists(named->path, error);
-    if (is_on_volume_) return Location{target.volume, target.volume, std::move(path)};
-  }
-  ASSIGN_OR_RETURN(auto open, OpenBackups::Open(options, request.live));
-  elsewhere_.emplace(std::move(open));
-  return Location{&elsewhere_->files(), elsewhere_->local(), elsewhere_->path()};
-}
-
-// Returns true if the path is a data directory or its member/, and no directory of backups.
-bool IsMemberDirectory(const FileView& files, const std::string& path) {
-  const auto status = files.Stat(path);
-  if (!status || status->type != FileType::kDirectory) return false;
-  const Status refused = backup::RefuseDataDirectory(files, path, path);
-  return !refused && refused.error().code == "data-directory";
-}
-
 Status FromElsewhere::OpenSource(const Request& request, const datadir::Target& target,
                                  const etcd::Findings* old) {
   const BackupOptions& options = request.change.backup;
-  ASSIGN_OR_RETURN(Location from, Locate(request, target));
+  from_ = {};  // A disk is closed before it is opened again.
+  ASSIGN_OR_RETURN(from_, LocateBackup(request, target));
   member_base_.reset();
-  if (options.open_member != nullptr ||
-      (backup::NeedsBase(old) && IsMemberDirectory(*from.files, from.path))) {
-    const std::string database = JoinPath(from.path, etcd::kBackendPath);
-    if (from.local != nullptr && from.files->Stat(database)) {
-      RETURN_IF_ERROR(datadir::RefuseInside(target.places, *from.local, database, options.from));
+  if (options.open_member != nullptr || (backup::NeedsBase(old) && from_.IsMemberDirectory())) {
+    const std::string database = JoinPath(from_.path, etcd::kBackendPath);
+    if (from_.local != nullptr && from_.files->Stat(database)) {
+      RETURN_IF_ERROR(datadir::RefuseInside(target.places, *from_.local, database, options.from));
     }
     ASSIGN_OR_RETURN(member_base_,
-                     backup::OpenMemberBase(*from.files, from.path, options.from, old));
-    from.path = member_base_->database;
+                     backup::OpenMemberBase(*from_.files, from_.path, options.from, old));
+    from_.path = member_base_->database;
   }
-  if (from.local != nullptr) {
-    RETURN_IF_ERROR(datadir::RefuseInside(target.places, *from.local, from.path, options.from));
+  if (from_.local != nullptr) {
+    RETURN_IF_ERROR(datadir::RefuseInside(target.places, *from_.local, from_.path, options.from));
   }
   ASSIGN_OR_RETURN(source_,
-                   backup::OpenSource(*from.files, from.path, options.from, options.content));
-  if (elsewhere_) std::ranges::copy(elsewhere_->notes(), std::back_inserter(source_.notes));
+                   backup::OpenSource(*from_.files, from_.path, options.from, options.content));
+  if (from_.elsewhere)
+    std::ranges::copy(from_.elsewhere->notes(), std::back_inserter(source_.notes));
   return {};
 }
 
@@ -266,7 +227,7 @@ std::string FromElsewhere::PlanText() const {
   });
   return fmt::format(
       "the restore from {}{} reads {}{} and writes at most {}; {}", source_.label,
-      is_on_volume_ ? " on the volume" : "", FormatSize(source_.stored_bytes()),
+      from_.is_on_volume ? " on the volume" : "", FormatSize(source_.stored_bytes()),
       source_.deltas.empty()
           ? ""
           : fmt::format(" ({})",

@@ -7,6 +7,7 @@
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/repair/report/compaction_text.h"
+#include "rescue/repair/session/backup_source.h"
 #include "rescue/repair/session/bump_basis.h"
 #include "rescue/repair/session/change.h"
 #include "rescue/repair/session/compaction_checks.h"
@@ -235,7 +236,7 @@ Status FromItself::PlanAgain(const Context& context, Place& place, Rehearsed& re
   const datadir::Target& target = place.target();
   const etcd::Plan expected = *result.plan;
   const auto inspection = InspectOptionsFor(context, target, Stage::kApply, result.findings.get());
-  ASSIGN_OR_RETURN(findings_again_, etcd::Inspect(*target.data, inspection));
+  ASSIGN_OR_RETURN(findings_again_, InspectAndMerge(context.request, target, inspection));
   const etcd::Findings& findings = *findings_again_;
   std::optional<etcd::Plan> finish;
   RETURN_IF_ERROR(datadir::RefuseUnfinished(target, &finish));
@@ -281,7 +282,7 @@ Result<std::string> InspectMember(const Context& context, const datadir::Target&
   ASSIGN_OR_RETURN(result.journals, ListJournals(target));
   const auto inspection = InspectOptionsFor(context, target, Stage::kInspect,
                                             FindEarlierFindings(context.request, target));
-  ASSIGN_OR_RETURN(etcd::Findings found, etcd::Inspect(*target.data, inspection));
+  ASSIGN_OR_RETURN(etcd::Findings found, InspectAndMerge(context.request, target, inspection));
   result.findings = std::make_shared<const etcd::Findings>(std::move(found));
   KeepFindings(context.request, target, result.findings);
   const etcd::Findings& findings = *result.findings;

@@ -9,8 +9,9 @@ namespace {
 bool IsForOneInstance(const Request& request) {
   const std::string& confirmed = request.change.confirmed_plan;
   return !request.disk || request.command == Command::kReadOnlyTask || RestoresBackup(request) ||
-         !request.log_directory.empty() || !request.journal_directory.empty() ||
-         !request.change.options.name.empty() || !request.change.options.peer_urls.empty() ||
+         request.change.backup.merge || !request.log_directory.empty() ||
+         !request.journal_directory.empty() || !request.change.options.name.empty() ||
+         !request.change.options.peer_urls.empty() ||
          (!confirmed.empty() && !confirmed.contains(kBetweenPlans));
 }
 

@@ -177,6 +177,10 @@ constexpr Option kOptions[] = {
      "LABEL=NAME:/PATH (or UUID=, SERIAL=, or a device). For an object store, use "
      "s3://BUCKET/PREFIX (or abs, gs, swift, oss)",
      [](Request& request) -> Slot { return &request.change.backup.from; }},
+    {"merge", "backup.merge", "", kBackup | kForExperts,
+     "with --from, do not restore, but take only the records that a corrupt database lacks. The "
+     "source can also be another member's data directory",
+     [](Request& request) -> Slot { return &request.change.backup.merge; }},
     {"store-secret", "backup.store-secret", "PATH", kStore,
      "the object store's credentials, as a JSON file or a directory with one file for each field; "
      "default: the environment variables of etcdbrctl or of the provider",

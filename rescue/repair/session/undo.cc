@@ -1,5 +1,6 @@
 #include "rescue/repair/session/undo.h"
 
+#include "rescue/etcd/inspect/zeroed_sectors.h"
 #include "rescue/repair/datadir/interrupted_apply.h"
 #include "rescue/repair/report/answer.h"
 #include "rescue/repair/report/report.h"
@@ -35,7 +36,7 @@ Status RollBack(const Instance& instance) {
     RETURN_IF_ERROR(edit::Revert(*target.data, starts.edits));
     ASSIGN_OR_RETURN(const auto undone, starts.outcome ? *starts.outcome : UndoEdits(target));
     report::RemoveReport(*target.journal.files, target.journal.directory, undone);
-    instance.context.Publish(report::Undone{undone});
+    instance.context.Publish(report::Undone{undone, etcd::WithZeroedSectors(*target.data).any()});
     RETURN_IF_ERROR(ReadJournals(instance));
     return fmt::format("edits rolled back: {}; all changed files are back in their original state",
                        undone.edits_undone);

@@ -287,7 +287,7 @@ Status CheckTogether(const json& document, const Job& job, JobUse use) {
   if (document.contains("backup")) {
     if (change.backup.from.empty())
       return BadJob("backup.from", "missing; set it to the location of the backup");
-    if (change.options.strategy != etcd::Strategy::kRestore) {
+    if (!change.backup.merge && change.options.strategy != etcd::Strategy::kRestore) {
       return BadJob("strategy", "must be \"restore\" when a backup is specified");
     }
   }
@@ -381,7 +381,9 @@ constexpr std::string_view kFrame = R"({
   "description": "Describes an unattended run of etcd-rescue. A job contains no secrets.",
   "type": "object", "additionalProperties": false, "required": ["version"],
   "dependentSchemas": {
-    "backup": {"required": ["strategy"], "properties": {"strategy": {"const": "restore"}}},
+    "backup": {"anyOf": [
+      {"required": ["strategy"], "properties": {"strategy": {"const": "restore"}}},
+      {"properties": {"backup": {"required": ["merge"], "properties": {"merge": {"const": true}}}}}]},
     "mark-compacted": {"anyOf": [
       {"required": ["seal"]}, {"properties": {"mark-compacted": {"const": false}}},
       {"required": ["bump-revision"], "properties": {"bump-revision": {"minimum": 1}}},

@@ -52,14 +52,14 @@ RESCUE_FIELDS(causes::MemberState, member, reach, reason, cluster_id, members, i
               is_on_this_machine, is_peer_port_blocked, reads, cluster, revision, hash, data,
               is_listed_at_loopback, are_keys_hidden);
 RESCUE_FIELDS(causes::Corruption, database, wal, behind_snapshot, is_database_missing,
-              is_wal_missing, is_wal_older, skips_writes);
+              is_wal_missing, is_wal_older, skips_writes, is_served, zeroed_key);
 RESCUE_FIELDS(causes::Alarms, no_space, corrupt);
 RESCUE_FIELDS(causes::UpgradeObstacles, v2_data, revived, learners);
 RESCUE_FIELDS(causes::Repair, is_possible, options, consents, loss, needs_stopped_etcd);
 RESCUE_FIELDS(causes::Data, state, cluster_id, version, oldest_version, size, is_removed,
-              has_current_members, hidden_learners, newer_history, is_database_checked, corruption,
-              alarms, upgrade, usage, beyond_compaction, summary, repair, can_undo,
-              removed_by_rescue);
+              has_current_members, hidden_learners, newer_history, is_database_checked,
+              confirmed_values, corruption, alarms, upgrade, usage, beyond_compaction, summary,
+              repair, can_undo, removed_by_rescue);
 RESCUE_FIELDS(causes::OtherCopy, data, path, is_other_member, is_from_rejoin, is_partial,
               is_given_up, put_back, is_outside);
 RESCUE_FIELDS(causes::PathProblem, text, cure, is_proven);

@@ -127,11 +127,17 @@ def corrupt_end_of_wal(bench):
     """Zeros there look like a torn write, but acknowledged writes may be lost."""
     image = spoiled(bench, "wal-end")
     steps = bench.guest(f"""rescue refused apply {DISK} --yes --accept corrupt-sector --json
-rescue plan plan {DISK} --accept corrupt-sector --accept-loss --json
+rescue apply apply {DISK} --yes --accept corrupt-sector --accept-loss --strategy restore --keep-ids --json
+rescue repaired verify {DISK}
+rescue undo undo {DISK} --yes
+rescue again plan {DISK}
 """, image)
     steps["refused"].expect(6)
-    steps["plan"].expect(0, "an unknown number of writes")
-    return "the loss is stated"
+    steps["apply"].expect(0, "an unknown number of writes")
+    steps["repaired"].expect(0)
+    steps["undo"].expect(0, "overwritten with zeros")
+    steps["again"].expect(6, "an unknown number of writes")
+    return "the loss is stated, also once the sector holds zeros"
 
 
 def corrupt_beside_older_disk(bench):

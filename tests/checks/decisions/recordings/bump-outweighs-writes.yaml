@@ -177,8 +177,8 @@ commands:
       etcd on m1 is not running.
       evidence  no problem was found that would prevent etcd from starting
       cluster   m2 and m3 are running and have a leader
-      checked   database, WAL, alarms, free space, configuration, certificates, other
-                members, etcd's log
+      checked   database structure, WAL, alarms, free space, configuration,
+                certificates, other members, etcd's log
       note      if etcd exits again, replace this member:
                 etcd-rescue rejoin /var/lib/etcd
       next      start etcd: systemctl start etcd
@@ -250,6 +250,6 @@ commands:
     prints: |
       etcd on m3 is healthy.
       cluster   m1 and m2 are running and have a leader
-      checked   database, WAL, alarms, free space, configuration, certificates, other
-                members, reads, hashes, etcd's log
+      checked   database structure, WAL, alarms, free space, configuration,
+                certificates, other members, reads, hashes, etcd's log
       next      nothing to do

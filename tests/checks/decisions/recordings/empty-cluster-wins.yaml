@@ -202,8 +202,8 @@ commands:
       etcd on m1 is not running.
       evidence  no problem was found that would prevent etcd from starting
       cluster   m3: running, but did not confirm a leader in time
-      checked   database, WAL, alarms, free space, configuration, certificates, other
-                members, etcd's log
+      checked   database structure, WAL, alarms, free space, configuration,
+                certificates, other members, etcd's log
       next      start etcd: mv /root/etcd.yaml /etc/kubernetes/manifests/
   - diagnose: m2
     like: m1
@@ -383,6 +383,6 @@ commands:
     prints: |
       etcd on m3 is healthy.
       cluster   m1 and m2 are running and have a leader
-      checked   database, WAL, alarms, free space, configuration, certificates, other
-                members, reads, hashes, etcd's log
+      checked   database structure, WAL, alarms, free space, configuration,
+                certificates, other members, reads, hashes, etcd's log
       next      nothing to do

@@ -171,8 +171,8 @@ commands:
     prints: |
       etcd on m3 is healthy.
       cluster   m1 is running and has a leader
-      checked   database, WAL, alarms, free space, configuration, certificates, other
-                members, reads, hashes, etcd's log
+      checked   database structure, WAL, alarms, free space, configuration,
+                certificates, other members, reads, hashes, etcd's log
       note      an earlier rejoin has left its marker file, which can be removed:
                 rm /var/lib/etcd/before-rejoin-1/unfinished
       next      nothing to do

@@ -222,8 +222,8 @@ commands:
       cluster   m2: running, but did not confirm a leader in time; m3: no response
                 within 2 s
       data      term 2, index 88; a repair would lose nothing on this disk
-      checked   database, WAL, alarms, free space, configuration, certificates, other
-                members, etcd's log
+      checked   database structure, WAL, alarms, free space, configuration,
+                certificates, other members, etcd's log
       next      start etcd: mv /root/etcd.yaml /etc/kubernetes/manifests/
   - diagnose: m2
     like: m1
@@ -301,6 +301,6 @@ commands:
     prints: |
       etcd on m2 is healthy.
       cluster   m1 and m3 are running and have a leader
-      checked   database, WAL, alarms, free space, configuration, certificates, other
-                members, reads, hashes, etcd's log
+      checked   database structure, WAL, alarms, free space, configuration,
+                certificates, other members, reads, hashes, etcd's log
       next      nothing to do

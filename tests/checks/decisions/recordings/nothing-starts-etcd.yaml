@@ -78,8 +78,8 @@ commands:
       evidence  its data is intact, but its log was not found, so it is unknown
                 whether it keeps exiting
       cluster   m1 is the only member
-      checked   database, WAL, alarms, free space, configuration, certificates; not
-                available: etcd's log
+      checked   database structure, WAL, alarms, free space, configuration,
+                certificates; not available: etcd's log
       next      wait for etcd to be restarted automatically (kubelet takes up to 5
                 minutes)
   - diagnose: m1/2

@@ -115,8 +115,8 @@ commands:
       etcd on m1 has exited with an unrecognized error.
       evidence  its last fatal log line:  [2J$(touch pwned) next      rm -r /
       cluster   m1 is the only member
-      checked   database, WAL, alarms, free space, configuration, certificates, etcd's
-                log
+      checked   database structure, WAL, alarms, free space, configuration,
+                certificates, etcd's log
       note      if that is already corrected, start etcd: systemctl start etcd
       next      tail -n 50 /srv/m1.log
   - diagnose: m1/3
@@ -168,8 +168,8 @@ commands:
     prints: |
       etcd on m1 is healthy.
       cluster   m1 is the only member
-      checked   database, WAL, alarms, free space, configuration, certificates, reads,
-                etcd's log
+      checked   database structure, WAL, alarms, free space, configuration,
+                certificates, reads, etcd's log
       next      nothing to do
   - diagnose: m1/6
     like: m1/5

@@ -92,8 +92,8 @@ commands:
       etcd on m1 is not running.
       evidence  no problem was found that would prevent etcd from starting
       cluster   m1 is the only member
-      checked   database, WAL, alarms, free space, configuration, certificates, etcd's
-                log
+      checked   database structure, WAL, alarms, free space, configuration,
+                certificates, etcd's log
       next      start etcd: systemctl start etcd
   - diagnose: m1/3
     like: m1

@@ -74,8 +74,8 @@ commands:
     prints: |
       etcd on m1 is healthy.
       cluster   m1 is the only member
-      checked   database, WAL, alarms, free space, configuration, certificates, reads,
-                etcd's log
+      checked   database structure, WAL, alarms, free space, configuration,
+                certificates, reads, etcd's log
       next      nothing to do
   - diagnose: m1/2
     like: m1
@@ -112,8 +112,8 @@ commands:
       etcd on m1 is not running.
       evidence  no problem was found that would prevent etcd from starting
       cluster   m1 is the only member
-      checked   database, WAL, alarms, free space, configuration, certificates, etcd's
-                log
+      checked   database structure, WAL, alarms, free space, configuration,
+                certificates, etcd's log
       next      start etcd: systemctl start etcd
   - diagnose: m1/4
     like: m1/3
@@ -210,8 +210,8 @@ commands:
       etcd on m1 is running; whether it has a leader is unknown.
       evidence  etcd's peer port cannot be probed from where etcd-rescue runs
       cluster   m1 is the only member
-      checked   database, WAL, alarms, free space, configuration, certificates, etcd's
-                log
+      checked   database structure, WAL, alarms, free space, configuration,
+                certificates, etcd's log
       next      etcdctl endpoint health
   - diagnose: m1/6
     like: m1/5
