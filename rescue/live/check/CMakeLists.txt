@@ -1,1 +1,1 @@
-rescue_library(check DEPENDS lib_local)
+rescue_library(check DEPENDS lib_undelete)

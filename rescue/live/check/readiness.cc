@@ -63,16 +63,12 @@ class LookAhead {
  public:
   LookAhead(const datadir::Target& target, const observe::Observed& observed, Readiness& ready)
       : target_(target),
+        observed_(observed),
         seen_(observed.observations),
         findings_(*observed.findings),
         ready_(ready) {}
 
   void Run(const CheckOptions& options) {
-    if (!Has(Topic::kData) && !Has(Topic::kLog)) {
-      Praise(seen_.data.is_database_checked
-                 ? "database and WAL intact"
-                 : "WAL intact; the database changed too quickly to be checked");
-    }
     if (ready_.diagnosis.is_healthy() && !seen_.others.empty()) Praise("all members respond");
     LookAtVersion();
     if (target_.node && !Has(Topic::kManifest)) {
@@ -82,9 +78,15 @@ class LookAhead {
     LookAtQuota();
     if (!Has(Topic::kRoom)) LookAtRoom();
     if (options.disk) CheckSecret(*options.disk, ready_);
-    if (options.backup.from.empty()) return;
-    CheckBackup(options.backup, target_, findings_.backend ? findings_.backend_path : "",
-                SaveStep(), ready_);
+    ValueCheck values(target_, observed_, options.backup);
+    if (!options.backup.from.empty()) CheckBackup(options.backup, values, SaveStep(), ready_);
+    values.Report(ready_);
+    if (!Has(Topic::kData) && !Has(Topic::kLog)) {
+      ready_.fine.emplace(ready_.fine.begin(),
+                          seen_.data.is_database_checked
+                              ? "database and WAL intact"
+                              : "WAL intact; the database changed too quickly to be checked");
+    }
   }
 
  private:
@@ -159,6 +161,7 @@ class LookAhead {
   }
 
   const datadir::Target& target_;
+  const observe::Observed& observed_;
   const causes::Observations& seen_;
   const etcd::Findings& findings_;
   Readiness& ready_;

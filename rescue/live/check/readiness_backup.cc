@@ -69,20 +69,8 @@ std::string FindNewerFailure(const FileView& files, const report::BackupListing&
   return {};
 }
 
-Result<bool> MayHaveSameHistory(const FileView& files, const std::string& snapshot,
-                                const datadir::Target& target, const std::string& backend_path) {
-  if (backend_path.empty()) return true;
-  ASSIGN_OR_RETURN(const auto full, backup::OpenFull(files, snapshot));
-  ASSIGN_OR_RETURN(const auto theirs, bolt::Database::Open(*full));
-  ASSIGN_OR_RETURN(const auto file, target.data->Open(backend_path));
-  ASSIGN_OR_RETURN(const auto ours, bolt::Database::Open(*file));
-  ASSIGN_OR_RETURN(const auto match, backup::MatchSnapshots(ours, theirs));
-  return !match.different;
-}
-
-Status CheckOpenBackups(const session::OpenBackups& backups, const datadir::Target& target,
-                        const std::string& backend_path, const std::string& save,
-                        Readiness& readiness) {
+Status CheckOpenBackups(const session::OpenBackups& backups, ValueCheck& values,
+                        const std::string& save, Readiness& readiness) {
   const auto concern = [&](std::string text, std::string fix) {
     readiness.concerns.push_back({Topic::kBackup, std::move(text), std::move(fix)});
     return Status();
@@ -98,9 +86,8 @@ Status CheckOpenBackups(const session::OpenBackups& backups, const datadir::Targ
   const std::string reach =
       fmt::format("revision {} of {}", fmt::group_digits(readiness.backup_revision),
                   fmt::group_digits(readiness.revision));
-  // A write by etcd can disturb the comparison, so an error is no concern.
-  if (!MayHaveSameHistory(backups.files(), RestorablePath(backups, listing), target, backend_path)
-           .value_or(true)) {
+  ASSIGN_OR_RETURN(const bool is_same_history, values.CompareBackups(backups, listing));
+  if (!is_same_history) {
     return concern(
         "the newest backup is from another cluster, or from a history that was discarded by an "
         "earlier restore",
@@ -135,11 +122,11 @@ std::int64_t BackupTime(std::int64_t named, std::int64_t modified, std::int64_t 
   return std::min(last, std::max(named, now));
 }
 
-void CheckBackup(const session::BackupOptions& options, const datadir::Target& target,
-                 const std::string& backend_path, const std::string& save, Readiness& readiness) {
+void CheckBackup(const session::BackupOptions& options, ValueCheck& values, const std::string& save,
+                 Readiness& readiness) {
   const auto check = [&]() -> Status {
     ASSIGN_OR_RETURN(auto backups, session::OpenBackups::Open(options, live::ThisNode()));
-    RETURN_IF_ERROR(CheckOpenBackups(backups, target, backend_path, save, readiness));
+    RETURN_IF_ERROR(CheckOpenBackups(backups, values, save, readiness));
     return backups.Close();
   };
   if (const Status checked = check(); !checked) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "rescue/live/check/readiness_report.h"
+#include "rescue/live/check/readiness_values.h"
 #include "rescue/repair/session/open_backups.h"
 
 namespace rescue::check {
@@ -11,9 +12,8 @@ namespace rescue::check {
 // if it fits the name. Otherwise the file is a copy, and a day stands for its end.
 std::int64_t BackupTime(std::int64_t named, std::int64_t modified, std::int64_t now);
 
-// Adds the backup's figures and concerns to `readiness`. `backend_path` is the member's database
-// in `target`, or empty. `save` tells how to make a new backup.
-void CheckBackup(const session::BackupOptions& options, const datadir::Target& target,
-                 const std::string& backend_path, const std::string& save, Readiness& readiness);
+// Adds the backup's figures and concerns to `readiness`. `save` tells how to make a new backup.
+void CheckBackup(const session::BackupOptions& options, ValueCheck& values, const std::string& save,
+                 Readiness& readiness);
 
 }  // namespace rescue::check

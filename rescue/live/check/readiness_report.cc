@@ -110,6 +110,9 @@ std::vector<report::AnswerLine> Answer(const Readiness& readiness) {
   if (!readiness.fine.empty()) {
     lines.push_back({"fine", fmt::format("{}", fmt::join(readiness.fine, ", "))});
   }
+  if (!readiness.checked.empty()) {
+    lines.push_back({"checked", fmt::format("{}", fmt::join(readiness.checked, "; "))});
+  }
   return lines;
 }
 
@@ -123,6 +126,7 @@ nlohmann::json ToJson(const Readiness& readiness) {
   return {{"member", readiness.member},
           {"concerns", std::move(concerns)},
           {"fine", readiness.fine},
+          {"checked", readiness.checked},
           {"revision", readiness.revision},
           {"backup_revision", readiness.backup_revision},
           {"backup_made", readiness.backup_made},

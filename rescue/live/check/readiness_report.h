@@ -40,7 +40,8 @@ struct Readiness {
   std::optional<Error> error;   // why the data could not be read
   bool is_secret_only = false;  // the machine has no etcd, so there is no diagnosis
   std::vector<Concern> concerns;
-  std::vector<std::string> fine;  // a few words each
+  std::vector<std::string> fine;     // a few words each
+  std::vector<std::string> checked;  // how far the database and its values were verified
 
   // For whoever draws curves of them; 0: not known.
   std::uint64_t revision = 0;

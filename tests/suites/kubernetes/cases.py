@@ -13,6 +13,7 @@ import etcdadm
 import gardener
 import hosts
 import load
+import unreadable
 import people
 from etcdlab import check, tier
 from etcdlab.client import EtcdError
@@ -237,5 +238,6 @@ class Bench(tier.Bench):
 
 CASES = {"three-members-again": three_members_again, "rejoined": rejoined,
          "etcdadm": three_members_of_etcdadm, "gardener": three_members_of_gardener,
-         "api-never-restarted": api_server.never_restarted, **deleted.CASES, **living.CASES}
+         "api-never-restarted": api_server.never_restarted, "unreadable-objects": unreadable.unreadable_objects,
+         **deleted.CASES, **living.CASES}
 GROUPS = [{name: functools.partial(Bench.run, case=case)} for name, case in CASES.items()]

@@ -1,0 +1,60 @@
+#include "rescue/live/check/unreadable_objects.h"
+
+#include <catch2/catch_test_macros.hpp>
+
+#include "rescue/etcd/mvcc/history_testing.h"
+#include "tests/support/memory_file_system.h"
+
+namespace rescue::check {
+namespace {
+
+constexpr const char* kWholeObject = R"({"kind":"Pod"})";
+constexpr const char* kCutObject = R"({"kind":"Po)";
+
+std::string ListUnreadable(const etcd::testing::History& history,
+                           const kubernetes::StorageKeys& keys = {}) {
+  rescue::testing::MemoryFileSystem files;
+  files.AddFile("db", etcd::testing::MakeBackend(history).bytes());
+  ObjectScan scan(keys);
+  REQUIRE(scan.Read(files, "db", [](const etcd::KeyOutline&) {}));
+  std::string list;
+  for (const auto& [key, found] : scan.FindUnreadable())
+    list += fmt::format("{}={};", key, found.key);
+  return list;
+}
+
+TEST_CASE("OnlyTheCurrentValuesOfKubernetesCanBeUnreadable") {
+  etcd::testing::History history;
+  history.Put("/registry/pods/a", kCutObject)
+      .Put("/app/a", kCutObject)
+      .Put("/registry/other/a", "text");
+  CHECK(ListUnreadable(history).empty());
+  for (const char name : std::string("bcde"))
+    history.Put(fmt::format("/registry/pods/{}", name), kWholeObject);
+  CHECK(ListUnreadable(history) == "/registry/pods/a=;");
+  CHECK(ListUnreadable(history.Delete("/registry/pods/a").Put("/registry/pods/b", "text")) ==
+        "/registry/pods/b=;");
+  CHECK(ListUnreadable(history.Put("/registry/pods/b", kWholeObject)).empty());
+  CHECK(ListUnreadable(history.Put("/app/masterleases/a", kWholeObject)) == "/app/a=;");
+}
+
+TEST_CASE("AnEncryptionKeyIsMissingOnlyIfTheConfigurationIsKnown") {
+  etcd::testing::History history;
+  history.Put("/registry/secrets/a", "k8s:enc:aescbc:v1:key-10:20:30Z:x:\xff")
+      .Put("/registry/secrets/b", "k8s:enc:kms:v2:vault:\xff");
+  const std::string first = "/registry/secrets/a=key-10:20:30Z (aescbc);";
+  kubernetes::StorageKeys keys;
+  CHECK(ListUnreadable(history, keys).empty());
+  keys.NoteServer();
+  CHECK(ListUnreadable(history, keys) == first + "/registry/secrets/b=vault (kms);");
+  REQUIRE(keys.Add(AsBytes("resources: [{providers: [{kms: {name: vault}}, {identity: {}}]}]")));
+  CHECK(ListUnreadable(history, keys) == first);
+  keys.NoteUnread("permission denied");
+  CHECK(ListUnreadable(history, keys).empty());
+  REQUIRE(keys.Add(AsBytes(
+      "resources: [{providers: [{aescbc: {keys: [{name: 'key-10:20:30Z', secret: AAAA}]}}]}]")));
+  CHECK(ListUnreadable(history, keys) == first);
+}
+
+}  // namespace
+}  // namespace rescue::check
