@@ -67,7 +67,8 @@ void SayWhatIsKept(const Model& model, Page& page) {
   const session::Outcome& outcome = model.proposal->outcome;
   const etcd::Plan& plan = *outcome.plan;
   if (model.proposal->change.backup.merge) {
-    if (!plan.supplied.empty()) page.Say(Labelled("Kept", plan.supplied, Style::kGood));
+    if (!plan.supplied.empty())
+      page.Say(Labelled(plan.loss.none() ? "Database" : "Kept", plan.supplied, Style::kGood));
   } else if (const auto& base = model.proposal->base) {
     page.Say(
         Labelled("Database", fmt::format("is copied from {}, which stays as it is", base->Name())));

@@ -62,8 +62,9 @@ struct Catalogue {
   std::vector<PassedOver> passed_over;
 };
 
-// The newest snapshot may have been made from data that was already corrupt. Returns up to two others: the one
-// before it, which has most records, and the oldest, which is the most likely to predate the damage.
+// The newest snapshot may have been made from data that was already corrupt. Returns up to two
+// others: the one before it, which has most records, and the oldest, which is the most likely to
+// predate the damage.
 std::vector<StoreObject> ChooseOlderSnapshots(const Store& store, std::string_view newest);
 
 // An object as the operator would name it, who named the folder `root` so.

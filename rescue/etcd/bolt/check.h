@@ -81,8 +81,8 @@ struct CheckReport {
   // Of CheckOptions::records, at most max_problems; all are counted. No problem of a page.
   std::vector<UnreadableRecord> unreadable;
   std::uint64_t unreadable_count = 0;
-  // Damage in the large bucket that neither bbolt nor the owner notices, by page: hidden elements, and
-  // records that contradict themselves. At most max_problems.
+  // Damage in the large bucket that neither bbolt nor the owner notices, by page: hidden elements,
+  // and records that contradict themselves. At most max_problems.
   std::map<std::uint64_t, std::string> flaws;
   // Leaves in use whose overflow pages may hold old content (JudgeValue), at most CheckOptions::max_problems.
   // Only with CheckOptions::records.

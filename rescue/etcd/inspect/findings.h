@@ -194,8 +194,8 @@ bool IsWalOlder(const Findings& findings);
 // For a database that has applied entries after the last one that etcd can read.
 std::string DescribeOlderWal(const Findings& findings);
 
-// The symptoms of a corrupt database, of a running or a stopped member (symptoms.cc). Each returns the
-// first one, or an empty string.
+// The symptoms of a corrupt database, of a running or a stopped member (symptoms.cc). Each returns
+// the first one, or an empty string.
 std::string FindCorruptStructure(const Findings& findings);
 std::string FindWrongContent(const Findings& findings);
 
@@ -203,7 +203,7 @@ std::string FindWrongContent(const Findings& findings);
 bool HasFatalDamage(const Findings& findings);
 
 // Sets all findings that compare the database, which is `file`, with the WAL. Without `is_thorough`
-// that is only `history`. Corrupt pages are no error.
+// that is only `history`, and `replays_wal` adds `full_replay`. Corrupt pages are no error.
 Status CompareWithWal(const FileView& data, const ReadableFile& file, bool is_thorough,
                       bool replays_wal, Findings& findings);
 

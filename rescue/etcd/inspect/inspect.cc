@@ -263,7 +263,6 @@ Result<Findings> InspectFiles(const FileView& data, const FileView& unwatched,
   CheckNewestSnapshot(findings);
   if (findings.log) RETURN_IF_ERROR(InspectEntries(data, findings));
   RETURN_IF_ERROR(CompareWithBackend(data, options, findings));
-
   RETURN_IF_ERROR(MeasureMissingBytes(data, findings));
   return findings;
 }

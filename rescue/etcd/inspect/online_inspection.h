@@ -9,7 +9,8 @@ namespace rescue::etcd {
 struct OnlineVerdict {
   std::string damage;     // one line; empty if none was found
   bool is_fatal = false;  // etcd will exit on it
-  // As DescribeConfirmedValues returns it. Empty if etcd kept rewriting the database, so that it could not be compared with the WAL.
+  // As DescribeConfirmedValues returns it. Empty if etcd kept rewriting the database, so that it
+  // could not be compared with the WAL.
   std::string confirmed_values = {};
 };
 

@@ -103,7 +103,7 @@ Status CompareWithWal(const FileView& data, const ReadableFile& file, bool is_th
 std::string DescribeConfirmedValues(const Findings& findings) {
   if (findings.full_replay && findings.full_replay->is_complete && findings.ChangedRevisions() == 0)
     return "the WAL confirms all values";
-  if (findings.confirmed_revisions == 0) return "the WAL confirms no value";
+  if (findings.confirmed_revisions == 0) return "no value could be compared with the WAL";
   return fmt::format(
       "the WAL confirms only the values of {}",
       Plural(findings.confirmed_revisions, "# recent revision", "# recent revisions"));

@@ -1,12 +1,12 @@
-// The record of the sectors that a rescue has overwritten with zeros. Afterwards they pass the disk's
-// integrity check, so nothing else shows that their content is lost.
+// The record of the sectors that a rescue has overwritten with zeros. Afterwards they pass the
+// disk's integrity check, so nothing else shows that their content is lost.
 //
 // It is the file member/zeroed-CHECKSUM.json, which stays with the member and which etcd ignores:
 //
 //   {"version": 1, "path": FILE, "sectors": [[OFFSET, LENGTH, CRC]], "records": [[MAIN, SUB, CRC]]}
 //
-// A sector of the WAL counts until it or the 4 KiB before it are rewritten, which its CRC-32C shows.
-// etcd moves the records of the database, so those are listed by their revisions.
+// A sector of the WAL counts until it or the 4 KiB before it are rewritten, which its CRC-32C
+// shows. etcd moves the records of the database, so those are listed by their revisions.
 #pragma once
 
 #include "rescue/etcd/inspect/destroyed_values.h"

@@ -1,4 +1,5 @@
-// The table of Kubernetes' messages, whose format is described in object.h. Private to this library.
+// The table of Kubernetes' messages, whose format is described in object.h. Private to this
+// library.
 #pragma once
 
 #include "rescue/common/base/base.h"

@@ -1,4 +1,5 @@
-// Checks a stored object by the rules of Go's decoders, which skip unknown fields and reject a known one with the wrong wire type.
+// Checks a stored object by the rules of Go's decoders, which skip unknown fields and reject a
+// known one with the wrong wire type.
 #include <unordered_map>
 
 #include "rescue/common/base/proto.h"

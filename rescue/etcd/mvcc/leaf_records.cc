@@ -82,8 +82,8 @@ std::optional<std::size_t> FindRecordKey(ByteView bytes, std::size_t from) {
   return std::nullopt;
 }
 
-// One of a put's numbers is corrupt. Of the two revisions that it names, this takes the one nearer to
-// `neighbour`, so that the leaf never spans revisions that it did not have.
+// One of a put's numbers is corrupt. Of the two revisions that it names, this takes the one nearer
+// to `neighbour`, so that the leaf never spans revisions that it did not have.
 void CorrectNumbers(KeyRecord& put, std::uint64_t neighbour) {
   const auto distance = [&](std::uint64_t main) {
     return std::max(main, neighbour) - std::min(main, neighbour);

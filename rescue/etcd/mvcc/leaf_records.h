@@ -26,8 +26,8 @@ struct LeafRecord {
 struct LeafRecords {
   std::vector<LeafRecord> records;  // ascending
   bool is_whole = false;            // The pages are a valid leaf that holds exactly these records.
-  // That is so after a correction of its element count, or of the numbers in one record. Such a record
-  // is suspect, and its raw bytes are still wrong.
+  // That is so after a correction of its element count, or of the numbers in one record. Such a
+  // record is suspect, and its raw bytes are still wrong.
   bool is_corrected = false;
 };
 

@@ -28,7 +28,8 @@ struct AffectedKeys {
 
   std::map<std::string, Harm, std::less<>> names;
   bool is_complete = true;
-  // Of the uncertain keys, those whose only doubt is that a compaction may have removed their deletion.
+  // Of the uncertain keys, those whose only doubt is that a compaction may have removed their
+  // deletion.
   std::set<std::string> may_be_deleted;
 
   void Add(std::string_view key, Harm harm) {

@@ -375,7 +375,8 @@ class KeySelector {
     const bool is_decoded = trusts_decoder_ && !is_from_wal &&
                             (is_doubted || !it.is_linked || decoded_bytes_ <= kMaxDecodedBytes);
     const bool is_corrupt = is_decoded && decoder_.IsCorrupt(it);
-    // The supplement may have been copied after the damage, so its copy does not replace the decoding.
+    // The supplement may have been copied after the damage, so its copy does not replace the
+    // decoding.
     const bool is_confirmed =
         it.is_supplied() || it.in_supplement == MergedRecord::InSupplement::kEqual;
     if (is_confirmed && !is_corrupt && !is_doubted) return true;

@@ -1,4 +1,5 @@
-// Builds the newest state of a corrupt database that the evidence supports. README.md has the stages.
+// Builds the newest state of a corrupt database that the evidence supports. README.md has the
+// stages.
 #pragma once
 
 #include "rescue/common/edit/edit.h"

@@ -48,7 +48,8 @@ bool HasWritingBranches(const Operation& operation) {
          std::ranges::any_of(operation.failure, writes);
 }
 
-// Returns true if no request has written the revision, and this one puts its value under a key of the same length.
+// Returns true if no request has written the revision, and this one puts its value under a key of
+// the same length.
 bool HasCorruptName(const KeyRequest& request, const RevisionRecords& revision) {
   if (revision.writer || revision.records.size() != 1) return false;
   const HeldRecord& held = revision.records.front();

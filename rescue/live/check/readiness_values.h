@@ -16,8 +16,8 @@ class ValueCheck {
   ValueCheck(const datadir::Target& target, const observe::Observed& observed,
              const session::BackupOptions& backup);
 
-  // Reads the newest snapshot, the one before it and the oldest. Returns false if the newest one has
-  // another history than the member.
+  // Reads the newest snapshot, the one before it and the oldest. Returns false if the newest one
+  // has another history than the member.
   Result<bool> CompareBackups(const session::OpenBackups& backups,
                               const report::BackupListing& listing);
 

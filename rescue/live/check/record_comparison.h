@@ -1,5 +1,5 @@
-// Compares the records that a member and a backup both have. A record never changes, so if two copies
-// of the same history differ in one, one of them is corrupt.
+// Compares the records that a member and a backup both have. A record never changes, so if two
+// copies of the same history differ in one, one of them is corrupt.
 #pragma once
 
 #include <deque>

@@ -7,7 +7,8 @@ namespace rescue::undelete {
 
 struct Version {
   // The argument of --at: the revision, or "w" and the Raft index if only the WAL has the value and
-  // no request names its revision, or kVersionOfCopy. If two copies of a revision differ, VersionWithChecksum tells them apart.
+  // no request names its revision, or kVersionOfCopy. If two copies of a revision differ,
+  // VersionWithChecksum tells them apart.
   std::string id;
   std::int64_t written = 0;  // seconds since 1970; 0 if unknown
   bool is_newest = false;
@@ -17,7 +18,8 @@ struct Version {
   std::string description;   // how it differs; never contains values
 };
 
-// Returns an argument of --at that selects a value by its content. `digest` is as etcd::DigestOf returns it.
+// Returns an argument of --at that selects a value by its content. `digest` is as etcd::DigestOf
+// returns it.
 std::string VersionWithChecksum(std::uint64_t revision, std::uint64_t digest);
 
 struct VersionList {

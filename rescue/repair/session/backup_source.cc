@@ -17,10 +17,9 @@ etcd::Supplement SupplementOf(const backup::Source& source, const std::string& p
     return file;
   };
   const std::int64_t made = backup::TimeIn(path);
-  return {
-      source.label + "/" + path,
-      made > 0 ? FormatTime(made, "the backup of %-d %B") : "the backup " + Printable(path, 200),
-      open};
+  std::string name = made > 0 ? FormatTime(made, "the backup of %-d %B") : "the backup " + path;
+  if (path == "db" || path.ends_with("snap/db")) name = source.label;
+  return {source.label + "/" + path, Printable(name, 200), open};
 }
 
 Result<etcd::Findings> InspectWithSource(const Request& request, const datadir::Target& target,

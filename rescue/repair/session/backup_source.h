@@ -7,8 +7,7 @@ namespace rescue::session {
 
 struct BackupLocation {
   const FileView* files = nullptr;
-  const RealFileSystem* local =
-      nullptr;  // the same as `files`, if that is a file system of this machine
+  const RealFileSystem* local = nullptr;  // `files`, if that is a file system of this machine
   std::string path;
   bool is_on_volume = false;
   std::unique_ptr<OpenBackups> elsewhere = {};  // if it is not on the survivor's own disk
@@ -19,7 +18,8 @@ struct BackupLocation {
 
 Result<BackupLocation> LocateBackup(const Request& request, const datadir::Target& target);
 
-// As etcd::Inspect, with the backup's full snapshot as the supplement, or with an older one if only that supplies a key.
+// As etcd::Inspect, with the backup's full snapshot as the supplement, or with an older one if only
+// that supplies a key.
 Result<etcd::Findings> InspectWithBackup(const FileView& data, etcd::InspectOptions options,
                                          const backup::Source& source);
 

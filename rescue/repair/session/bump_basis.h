@@ -1,5 +1,5 @@
-// What the clock and earlier rescues on this node say about the next revision bump (etcd/mvcc/bump.h).
-// Private to this library.
+// What the clock and earlier rescues on this node say about the next revision bump
+// (etcd/mvcc/bump.h). Private to this library.
 #pragma once
 
 #include "rescue/repair/datadir/data_dir.h"

@@ -19,8 +19,9 @@ class CorruptSectors {
   // Replaces `target.data` with a file system that reports to this object, which must outlive it.
   // Without `reads_zeros`, a corrupt sector is a read error that names the cause.
   void Watch(datadir::Target& target, std::uint64_t sector_size, bool reads_zeros);
-  // Records those of this watched data directory, and then overwrites them with zeros. Error: kRefused "plan-stale" if one
-  // passes the check now. Sectors that fail from here on are read errors.
+  // Records those of this watched data directory, and then overwrites them with zeros. Error:
+  // kRefused "plan-stale" if one passes the check now. Sectors that fail from here on are read
+  // errors.
   Status Overwrite(const datadir::Target& target, bool is_rehearsal);
 
   std::vector<report::CorruptFile> files() const;

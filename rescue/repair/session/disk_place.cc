@@ -266,9 +266,10 @@ Status Disk::FindKey() {
   if (encrypted_.empty()) return {};
   Status closed = Unlock();
   if (!encrypted_.front().unlocked) return closed;
-  if (encrypted_.front().unlocked->own_data_only && RestoresBackup(context_.request)) {
+  const bool uses_backup = RestoresBackup(context_.request) || context_.request.change.backup.merge;
+  if (encrypted_.front().unlocked->own_data_only && uses_backup) {
     return Fail(ErrorKind::kRefused, "own-data-only",
-                "refusing to restore a backup with a secret that was sealed to the TPM without a "
+                "refusing to use a backup with a secret that was sealed to the TPM without a "
                 "PIN: anyone who can submit rescue jobs to this machine could supply the backup",
                 "provide the master secret directly, or seal it with a PIN");
   }

@@ -9,9 +9,8 @@ namespace {
 bool IsForOneInstance(const Request& request) {
   const std::string& confirmed = request.change.confirmed_plan;
   return !request.disk || request.command == Command::kReadOnlyTask || RestoresBackup(request) ||
-         request.change.backup.merge || !request.log_directory.empty() ||
-         !request.journal_directory.empty() || !request.change.options.name.empty() ||
-         !request.change.options.peer_urls.empty() ||
+         !request.log_directory.empty() || !request.journal_directory.empty() ||
+         !request.change.options.name.empty() || !request.change.options.peer_urls.empty() ||
          (!confirmed.empty() && !confirmed.contains(kBetweenPlans));
 }
 
@@ -45,7 +44,9 @@ Status Instances::ForEachOther(const std::function<Status(const Instance& instan
   Place& place = *session_.place;
   if (session_.other_requests.empty()) {
     for (std::string& directory : FindOtherInstances(request, place.target())) {
-      session_.other_requests.emplace_back(request).data_directory = std::move(directory);
+      Request& other = session_.other_requests.emplace_back(request);
+      other.data_directory = std::move(directory);
+      other.change.backup = {};  // It is merged only into the first.
       session_.other_changes.push_back(FromSurvivor());
     }
   }

@@ -26,8 +26,7 @@ struct BackupOptions {
   std::string from;
   store::AccessOptions store;     // of an object store ("s3://BUCKET/PREFIX")
   backup::SourceOptions content;  // how much of it, and in which state
-  bool merge =
-      false;  // It is not restored, but supplies records to the repair of the member's own data.
+  bool merge = false;             // It is not restored, and only supplies records to a repair.
   // Another member's data directory that the caller has open, such as one on an unlocked disk (see
   // Request::look). If it is set, that member's database is the backup, and `from` is only its name
   // in messages; `from` must not be empty. The directory is only read, and must outlive the run.

@@ -142,7 +142,10 @@ Result<etcd::BootVerdict> SimulateStart(const Instance& instance, const Planned&
   RETURN_IF_ERROR(findings);
   ASSIGN_OR_RETURN(etcd::BootVerdict verdict, etcd::Verify(*findings));
   if (before.plan) RETURN_IF_ERROR(etcd::CheckPromise(data, *findings, before.plan->state));
-  return verdict;
+  // A plan has stated this loss.
+  if (before.plan || findings->recovery.zeroed_key.empty()) return verdict;
+  return Fail(ErrorKind::kVerificationFailed, "values-damaged", findings->recovery.cause,
+              "start etcd, and overwrite or delete that key");
 }
 
 }  // namespace rescue::session

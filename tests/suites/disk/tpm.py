@@ -114,6 +114,8 @@ rescue seal-pin seal-secret --secret "$SECRET" $IMAGE $KEEP --with-pin --pin /ru
 rescue any-system seal-secret --secret "$SECRET" $IMAGE $KEEP --out /run/no-blob
 rescue from-backup apply --yes --strategy restore --from LABEL=OTHER:/ --secret tpm:/run/blob $IMAGE $TAKE
 reboot
+rescue merge apply --yes --merge --from LABEL=OTHER:/ --secret tpm:/run/blob $IMAGE $TAKE
+reboot
 rescue no-nv inspect --secret tpm $IMAGE $TAKE
 head -c -1 /run/blob >/run/short-blob
 rescue short-blob inspect --secret tpm:/run/short-blob $IMAGE $TAKE
@@ -190,5 +192,6 @@ def refuses(bench):
         steps[name].expect(4, *texts)
     steps["any-system"].expect(7, "anyone who boots another system")
     steps["from-backup"].expect(7, "own-data-only")
+    steps["merge"].expect(7, "own-data-only")
     check(sha256(image) == before, "the disk was changed")
     return "refused for %d reasons" % len(REFUSED)
