@@ -1,7 +1,6 @@
 #include "rescue/etcd/kubernetes/json_syntax.h"
 
 #include <algorithm>
-#include <cctype>
 #include <string>
 
 namespace rescue::kubernetes {
@@ -65,10 +64,10 @@ class JsonScanner {
       at_ =
           std::find_if(at_, end_, [](unsigned char c) { return c < ' ' || c == '"' || c == '\\'; });
       if (!Take('\\')) return Take('"');
-      const int digits = at_ != end_ && *at_ == 'u' ? 4 : 0;
-      if (at_ == end_ || !std::string_view(R"("\/bfnrtu)").contains(*at_++)) return false;
-      for (int i = 0; i < digits; ++i) {
-        if (at_ == end_ || std::isxdigit(static_cast<unsigned char>(*at_++)) == 0) return false;
+      const bool is_code = Take('u');
+      const std::string_view allowed = is_code ? "0123456789abcdefABCDEF" : R"("\/bfnrt)";
+      for (int left = is_code ? 4 : 1; left > 0; --left, ++at_) {
+        if (at_ == end_ || !allowed.contains(*at_)) return false;
       }
     }
   }

@@ -88,15 +88,25 @@ bool HasShape(const Shape& shape, ByteView message, int depth) {
   return true;
 }
 
-bool IsValidProtobuf(ByteView envelope) {
-  ByteView type;
-  ByteView raw;
+// `type` is a runtime.TypeMeta. Consecutive records often have the same one.
+const Shape* FindShapeOfKind(std::string_view type) {
+  thread_local std::string last_type;
+  thread_local const Shape* last_shape = nullptr;
+  if (type == last_type) return last_shape;
   std::string_view version;
   std::string_view kind;
+  if (!TakeFields(AsBytes(type), Field{1, version}, Field{2, kind})) return nullptr;
+  last_type = type;
+  return last_shape = type.empty() ? nullptr : &ShapeOf(fmt::format("{}.{}", version, kind));
+}
+
+bool IsValidProtobuf(ByteView envelope) {
+  std::string_view type;
+  ByteView raw;
   try {
-    return TakeFields(envelope, Field{1, type}, Field{2, raw}) &&
-           TakeFields(type, Field{1, version}, Field{2, kind}) &&
-           HasShape(ShapeOf(fmt::format("{}.{}", version, kind)), raw, 0);
+    if (!TakeFields(envelope, Field{1, type}, Field{2, raw})) return false;
+    const Shape* const shape = FindShapeOfKind(type);
+    return shape != nullptr && HasShape(*shape, raw, 0);
   } catch (const protozero::exception&) {
     return false;
   }

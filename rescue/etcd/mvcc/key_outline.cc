@@ -32,13 +32,16 @@ ByteView TakePackedBytes(std::string_view& packed) {
 // The revisions are stored as their distance from the main one, which is usually small.
 void PackOutline(const KeyOutline& it, std::string& packed) {
   const std::uint64_t base = it.tombstone ? 0 : it.revision.main;
+  std::array<char, std::size_t{11} * protozero::max_varint_length> numbers{};
+  char* end = numbers.data();
   for (const std::uint64_t number :
        {it.revision.main, it.revision.sub, std::uint64_t{it.tombstone ? 1U : 0U},
         base - it.create_revision, base - it.mod_revision, it.version, it.lease, it.value_size,
         it.raw_value_size - it.value_size, std::uint64_t{it.value_crc},
         std::uint64_t{it.raw_crc}}) {
-    PackNumber(number, packed);
+    end += protozero::add_varint_to_buffer(end, number);
   }
+  packed.append(numbers.data(), static_cast<std::size_t>(end - numbers.data()));
   PackBytes(it.key, packed);
 }
 

@@ -69,7 +69,8 @@ std::pair<CurrentValues, Recovery> RepairWith(const FourInALeaf& member,
   };
   if (backup != nullptr) options.supplement = {"backup", "the backup", open};
   const Findings findings = Inspect(files, options).value();
-  CHECK(FindCorruptStructure(findings) + FindWrongContent(findings) == "");
+  CHECK(FindCorruptStructure(findings).empty());
+  CHECK(FindWrongContent(findings).empty());
   CurrentValues values;
   for (const auto& [key, value] :
        testing::RecordsOf(*edit::MakeOverlay(files, findings.amends).value())) {

@@ -321,6 +321,7 @@ void ValueCheck::Report(Readiness& readiness) {
   readiness.checked.push_back(scope_);
   readiness.checked.push_back(seen_.data.confirmed_values);
   for (const ComparedBackup& backup : backups_) {
+    if (checksums_.empty()) break;
     readiness.checked.push_back(
         fmt::format("{} confirms {} of {}", Printable(LastName(backup.name), 100),
                     backup.records.confirmed(), Plural(records_, "# record", "# records")));

@@ -38,12 +38,12 @@ RecordCopy::RecordCopy(const etcd::KeyOutline& record)
 void BackupComparison::Add(const etcd::KeyOutline& record) {
   if (!IsComparable(record)) return;
   const RecordChecksum saved = ChecksumOf(record);
-  const RecordChecksums& member = *member_;
-  while (next_ < member.size() && member[next_].position < saved.position) ++next_;
-  if (next_ == member.size() || member[next_].position != saved.position) return;
-  const RecordChecksum& own = member[next_];
+  const auto end = member_->end();
+  while (next_ != end && next_->position < saved.position) ++next_;
+  if (next_ == end || next_->position != saved.position) return;
+  const RecordChecksum& own = *next_;
   if (own == saved) {
-    is_same_[next_] = true;
+    is_same_[static_cast<std::size_t>(next_ - member_->begin())] = true;
     ++confirmed_;
     if (!record.tombstone) differences_at_end_ = 0;
     return;

@@ -37,7 +37,7 @@ struct RecordCopy {
 class BackupComparison {
  public:
   explicit BackupComparison(const RecordChecksums& member)
-      : member_(&member), is_same_(member.size()) {}
+      : member_(&member), next_(member.begin()), is_same_(member.size()) {}
 
   // Takes the backup's records, in the order of their revisions.
   void Add(const etcd::KeyOutline& record);
@@ -51,7 +51,7 @@ class BackupComparison {
 
  private:
   const RecordChecksums* member_;
-  std::size_t next_ = 0;
+  RecordChecksums::const_iterator next_;
   std::vector<bool> is_same_;
   std::uint64_t confirmed_ = 0;
   std::uint64_t differences_ = 0;
