@@ -68,6 +68,15 @@ Result<SupplementUse> ProveCommonHistory(const KeyMerge& both, const SupplementT
   return use;
 }
 
+// Returns true if a record shows that no bump has skipped this revision.
+bool PassesWithoutBump(const ScannedFile& file, std::uint64_t revision) {
+  const auto follows = [&](const Revision& it) {
+    return it.main > revision && it.main - revision < kRevisionUnit / 2;
+  };
+  return std::ranges::any_of(
+      file.scan.leaves, [&](const KeyLeaf& it) { return follows(it.first) || follows(it.last); });
+}
+
 }  // namespace
 
 Result<SupplementUse> AdmitSupplement(std::span<ScannedFile> files, std::uint64_t compacted,
@@ -87,8 +96,9 @@ Result<SupplementUse> AdmitSupplement(std::span<ScannedFile> files, std::uint64_
 
   // What the supplement has compacted is gone from the member too, unless the supplement was
   // compacted later, or after a fork.
-  const bool is_bumped =
-      std::max(coverage.highest, other.coverage.highest) - proven > kRevisionUnit / 2;
+  const bool is_bumped = other.coverage.highest > proven + kRevisionUnit / 2 ||
+                         (coverage.highest > proven + kRevisionUnit / 2 &&
+                          !PassesWithoutBump(files.front(), other.compacted));
   const bool may_have_forked = use.conflicts > 0 || was_restored || is_bumped;
   const bool shares_compaction =
       other.compacted <= compacted && (other.compacted <= proven || !may_have_forked);

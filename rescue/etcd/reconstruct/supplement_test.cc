@@ -141,6 +141,16 @@ TEST_CASE("WhatADiscardedHistoryHasCompactedMayStillBeMissing") {
   CHECK(recovery.loss.has_gaps);
 }
 
+TEST_CASE("ABumpLongAfterTheBackupIsNoSignOfAFork") {
+  const testing::History saved = testing::History(kTwelveLetters).Put("z", "old");
+  const testing::History now = WithLetters("mnopz", "new ", saved);
+  const FourInALeaf backup(saved, saved.revision());
+  const auto [values, recovery] =
+      RepairWith(FourInALeaf(now, now.revision(), kRevisionUnit).Lose(1), &backup);
+  CHECK(values == CurrentValuesOf(now));
+  CHECK_FALSE(recovery.loss.has_gaps);
+}
+
 TEST_CASE("ABackupReplacesAValueOnlyIfThatIsProvenCorrupt") {
   const testing::History history =
       WithLetters("abcd", "old ", testing::History().Put("object", R"({"kind":"A"})"));
