@@ -92,8 +92,7 @@ Unreadable ObjectScan::FindUnreadable() const {
 
 std::string ObjectScan::DescribeScope() const {
   if (objects_ <= undecodable_ || (resources_.empty() && prefixes_.empty())) return {};
-  return has_unknown_ ? "the encoding of each object that can be decrypted here"
-                      : "the encoding of each object";
+  return has_unknown_ ? "object encoding, where it can be decrypted here" : "object encoding";
 }
 
 }  // namespace rescue::check
