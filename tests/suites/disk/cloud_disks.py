@@ -131,12 +131,14 @@ rescue apply apply {DISK} --yes --accept corrupt-sector --accept-loss --strategy
 rescue repaired verify {DISK}
 rescue undo undo {DISK} --yes
 rescue again plan {DISK}
+rescue remembered apply {DISK} --yes --json
 """, image)
     steps["refused"].expect(6)
     steps["apply"].expect(0, "an unknown number of writes")
     steps["repaired"].expect(0)
     steps["undo"].expect(0, "overwritten with zeros")
-    steps["again"].expect(6, "an unknown number of writes")
+    steps["again"].expect(0, "an unknown number of writes")
+    steps["remembered"].expect(6, "a sector of the file is destroyed")
     return "the loss is stated, also once the sector holds zeros"
 
 
