@@ -9,6 +9,7 @@ namespace rescue::check {
 namespace {
 
 constexpr Topic kLastOfLoss = Topic::kSecret;
+constexpr std::size_t kMaxAnswerLines = 10;
 
 // The topics of the causes. All others are about the cluster.
 constexpr std::pair<std::string_view, Topic> kTopicOfCause[] = {
@@ -112,6 +113,8 @@ std::vector<report::AnswerLine> Answer(const Readiness& readiness) {
   }
   if (!readiness.checked.empty()) {
     lines.push_back({"checked", fmt::format("{}", fmt::join(readiness.checked, "; "))});
+    // As in a diagnosis, what is wrong has priority over what was checked.
+    if (!concerns.empty() && report::ToText(lines).size() > kMaxAnswerLines) lines.pop_back();
   }
   return lines;
 }
