@@ -27,10 +27,11 @@ UNBREAKABLE = re.compile(r"\s*(?:[-*] |\d+\. )?(?:\(?!?\[[^]]*\]\(\S+\)[.,;:)]*|
 OURS = re.compile(r"(?:\.ci|image|initramfs|rescue|tests|tui)/[\w./-]*\w")
 NOT_IN_A_CLONE = {"image/keys"}   # image/build makes it
 NAMED_WORDS = {"image/export", "tests/run"}   # every word that they take is in their --help
-# Options that the manual names without their program: of etcd, the API server and rescue-client.
+# Options that the manual names without their program: of etcd, the API server, K3s and rescue-client.
 OF_OTHERS = {"--force-new-cluster", "--initial-cluster", "--v2-deprecation", "--encryption-provider-config", "--insecure",
              "--quota-backend-bytes", "--enable-v2", "--skip-hash-check", "--initial-advertise-peer-urls",
-             "--listen-peer-urls", "--max-learners", "--auto-tls", "--config-file"}
+             "--listen-peer-urls", "--max-learners", "--auto-tls", "--config-file",
+             "--cluster-reset", "--cluster-reset-restore-path", "--cluster-init", "--server"}
 
 
 def read(path: str) -> str:
