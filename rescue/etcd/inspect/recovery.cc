@@ -80,6 +80,8 @@ class Recoverer {
     if (!found_.check && !found_.backend_error) {
       ASSIGN_OR_RETURN(found_, inspect_(found_, {}, {}));
       RETURN_IF_ERROR(FindCause());
+      // A running etcd may have completed what looked like damage.
+      if (SeemsIntact() && !supplement_.open) return std::move(found_);
     }
     ASSIGN_OR_RETURN(auto resumed, TryResumedWal());
     if (resumed) return *std::move(resumed);
@@ -229,7 +231,7 @@ class Recoverer {
   bool IsImprovement(const Reconstruction& result, bool is_suspect) const {
     if (!FindCorruptStructure(found_).empty()) return true;
     if (result.may_have_diverged) return false;
-    if (SeemsIntact()) return !result.supplement->taken.empty();
+    if (SeemsIntact()) return result.supplement && !result.supplement->taken.empty();
     if (result.changes_keys || !result.loss.gaps.empty() || HasFlaws()) return true;
     return is_suspect && result.changes_end && !result.loss.has_gaps;
   }

@@ -194,5 +194,21 @@ TEST_CASE("ALossNeedsConsentAndIsSummarizedAsWritesAndKeys") {
   CHECK_FALSE(plan.lost_details.empty());
 }
 
+TEST_CASE("AWalThatOnlySeemedBehindARunningEtcdNeedsNoRecovery") {
+  const TwoCommits member("3614-snap");
+  const FileView& data = *member.files;
+  Findings first = Inspect(data, {.check_backend = false, .progress = {}}).value();
+  first.log->end.kind = raftlog::LogEndKind::kDamaged;
+  int inspections = 0;
+  const auto again = [&](const Findings&, const edit::EditList&, const Recovery&) {
+    ++inspections;
+    return Inspect(data, {.check_backend = true, .progress = {}});
+  };
+  const auto recovered = RecoverDatabase(data, data, std::move(first), {}, again);
+  REQUIRE(recovered);
+  CHECK(inspections == 1);
+  CHECK(recovered->amends.empty());
+}
+
 }  // namespace
 }  // namespace rescue::etcd
