@@ -80,7 +80,10 @@ Effects RefuseSecret(Model& model, const Error& error) {
 
 // Returns why the operator has to stay on the Secret screen, or null.
 const Error* FindUnlockError(const Model& model, const std::vector<Examined>& all) {
-  const auto locked = std::ranges::find_if(all, &Examined::is_locked);
+  if (!all.empty() && std::ranges::all_of(all, &Examined::has_never_joined))
+    return &all.front().status.error();
+  const auto locked = std::ranges::find_if(
+      all, [](const Examined& one) { return one.is_locked() && !one.has_never_joined(); });
   if (locked == all.end()) return nullptr;
   const Error& error = locked->status.error();
   if (std::ranges::all_of(all, &Examined::is_locked)) return &error;
@@ -185,6 +188,7 @@ Effects ArriveAtDone(Model& model, Finished finished, bool undo) {
   if (undo && !finished.status && finished.status.error().kind == ErrorKind::kCannotUnlock) {
     return RefuseSecret(model, finished.status.error());
   }
+  model.has_written = true;
   // The keys are kept, because the rescue is still to be done, and a TPM releases its secret once.
   if (undo && finished.status && !model.applied && model.chosen().is_interrupted()) {
     model.is_resuming = true;

@@ -38,7 +38,8 @@ rpc::Hooks ClientSession::WithDisplay(rpc::Hooks hooks) {
     result_ = {Text(
         fmt::format("The program's job ended with exit code {}: {}", end.exit_code(), end.text),
         end.status ? Style::kGood : Style::kBad)};
-    summary_ = unattended::SummaryLines(end);
+    summary_ = report::Format(unattended::SummaryLines(end));
+    has_written_ = has_written_ || end.began_writing;
     has_changed_ = true;
   };
   hooks.show_change = [this](const std::string& method, const rpc::Answer& answer) {
@@ -47,6 +48,7 @@ rpc::Hooks ClientSession::WithDisplay(rpc::Hooks hooks) {
                                          answer.error().error.message),
                              Style::kBad)};
     summary_.clear();
+    has_written_ = true;
     has_changed_ = true;
   };
   return hooks;

@@ -15,6 +15,7 @@ class ClientSession {
   bool IsOn(const Console& console) const { return &console == &console_; }
   bool is_running() const { return service_.is_running(); }
   // The TPM releases its secret once per boot.
+  bool has_written() const { return has_written_; }
   bool has_used_tpm() const { return has_used_tpm_; }
   // What the machine is to do now; kWait: nothing.
   host::AtEnd wanted_end() const;
@@ -46,6 +47,7 @@ class ClientSession {
 
   Console& console_;
   std::int64_t beat_at_ = 0;
+  bool has_written_ = false;
   bool has_changed_ = true;
   std::string activity_;
   std::vector<Line> result_;

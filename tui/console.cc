@@ -199,8 +199,8 @@ void Console::CarryRecords(bool carries) {
   AskSize();
 }
 
-void Console::AllowFlowControl() {
-  if (!std::exchange(allows_flow_control_, true)) Raw();
+void Console::AllowFlowControl(bool allows) {
+  if (std::exchange(allows_flow_control_, allows) != allows) Raw();
 }
 
 void Console::TryScreen() {

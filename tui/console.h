@@ -76,7 +76,7 @@ class Console {
   void CarryRecords(bool carries);
   // Lets Ctrl-S stop the output in line mode. A shared console allows that only once a person has
   // control, because noise would otherwise silence it for clients.
-  void AllowFlowControl();
+  void AllowFlowControl(bool allows);
 
   // `in_charge`: the model hears how much of the text is in sight.
   void ShowView(const View& view, Model* in_charge, bool everything);

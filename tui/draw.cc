@@ -108,7 +108,8 @@ Row FieldRow(const Field& field, bool focused, int width) {
   return row;
 }
 
-void AddField(const Field& field, bool focused, int width, std::vector<Row>& rows) {
+void AddField(const Field& field, bool focused, bool shows_note, int width,
+              std::vector<Row>& rows) {
   Row row = FieldRow(field, focused, width);
   // A label that has no room beside the field stands above it.
   if (WidthOf(row.label) >= kFieldColumn) {
@@ -117,7 +118,7 @@ void AddField(const Field& field, bool focused, int width, std::vector<Row>& row
   rows.push_back(std::move(row));
   if (!field.error.empty()) {
     AddLine(Text(field.error, Style::kBad), width, kFieldColumn, rows);
-  } else if (!field.note.empty()) {
+  } else if (shows_note && !field.note.empty()) {
     AddLine(Text(field.note, Style::kDim), width, kFieldColumn, rows);
   }
 }
@@ -131,8 +132,16 @@ std::vector<Row> LayItems(const View& view, int width) {
     for (std::size_t i = begin; i < rows.size(); ++i) rows[i].item = item;
     ++item;
   };
+  // A form explains only the field with the focus, apart from the values.
+  const bool is_form = view.fields.size() > 1;
   for (const Field& field : view.fields) {
-    add([&](bool focused) { AddField(field, focused, width, rows); });
+    add([&](bool focused) { AddField(field, focused, !is_form, width, rows); });
+  }
+  if (is_form) {
+    const Field* const focused = view.focused_field();
+    const bool has_note = focused != nullptr && !focused->note.empty();
+    rows.emplace_back();
+    AddLine(Text(has_note ? Capitalized(focused->note) + "." : "", Style::kLabel), width, 2, rows);
   }
   bool follows_input = !view.fields.empty();
   for (const Choice& choice : view.choices) {

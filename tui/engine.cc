@@ -38,6 +38,19 @@ bool WaitForBoot(const std::string& file, const std::stop_token& stop) {
   return true;
 }
 
+void FindIgnoredDisks(Examined& own, const std::vector<Examined>& all, const secret::Secret* secret,
+                      disk::UnlockCache& cache) {
+  for (const Examined& other : all) {
+    if (!own.look.disk || !other.look.disk || !other.is_locked()) continue;
+    const auto reason =
+        session::JudgeUnreadDisk(own.look.disk->found, other.look.disk->found, other.status.error(),
+                                 own.is_locked() ? nullptr : secret, cache);
+    // Beside a disk without data, any locked disk may be the one that is meant.
+    if (reason && (own.has_data() || reason == session::Ignored::kNeverJoined))
+      own.ignored.emplace(other.place.disk, *reason);
+  }
+}
+
 Status SealToTpm(const secret::Secret& secret, const SecretBytes& pin) {
   if (kIsOneFile) return NeedsFullProgram("use a TPM");
   const secret::SecretSources sources = secret::DefaultSources();
@@ -154,9 +167,22 @@ session::Request Engine::MakeRequest(const Place& place, const SecretFrom* secre
 Status Engine::Do(const ExamineTask& task, session::Observer& observer) {
   if (task.replaces_keys) unlocked_.Clear();
   const SecretFrom* const secret = task.secret ? &*task.secret : nullptr;
-  const auto request_for = [&](const Place& place) { return MakeRequest(place, secret); };
+  std::set<std::string> tried;  // the disks that needed the secret, because no key was cached
+  const auto request_for = [&](const Place& place) {
+    session::Request request = MakeRequest(place, secret);
+    if (!request.disk) return request;
+    request.disk->secret = [&tried, path = place.disk, read = request.disk->secret] {
+      tried.insert(path);
+      return read();
+    };
+    return request;
+  };
   has_several_places_ = task.places.size() > 1;
   finished_.examined = Examine(task.places, request_for, observer, task.backups);
+  for (Examined& own : finished_.examined) {
+    const bool is_its_secret = tried.contains(own.place.disk) && read_ && *read_;
+    FindIgnoredDisks(own, finished_.examined, is_its_secret ? &**read_ : nullptr, unlocked_);
+  }
   return {};
 }
 

@@ -24,7 +24,7 @@ void Propose(Examined& examined, session::Request request, session::Observer& ob
     examined.status = {};
     return true;
   };
-  const etcd::PlanOptions cured = WithAlarmsCured(way.options, examined);
+  const etcd::PlanOptions cured = session::WithAlarmsCured(way.options, examined.look);
   if (cured != way.options && plan_with(cured)) return;
   if (!examined.proposal && way.needs_acceptance) (void)plan_with(way.options);
 }
@@ -112,7 +112,7 @@ session::Request RequestToRestore(const Examined& examined, std::string from,
   change.recommend = true;
   change.options.strategy = etcd::Strategy::kRestore;
   change.options.accept_loss = true;  // The Confirm screen states it, and asks for its acceptance.
-  change.options = WithAlarmsCured(change.options, examined);
+  change.options = session::WithAlarmsCured(change.options, examined.look);
   return request;
 }
 
@@ -264,17 +264,6 @@ Proposal MakeProposal(const session::ChangeRequest& asked, session::Outcome outc
                                 .confirmed_plan = outcome.plan->fingerprint};
   if (outcome.disk) change.confirmed_preparation = report::Fingerprint(outcome.disk->preparation);
   return {std::move(outcome), std::move(change)};
-}
-
-etcd::PlanOptions WithAlarmsCured(etcd::PlanOptions options, const Examined& examined) {
-  if (options.strategy == etcd::Strategy::kRebuild) return options;
-  const session::Outcome& look = examined.look;
-  const bool exceeds_quota =
-      look.diagnosis && compat::Contains(look.diagnosis->causes, std::string_view("quota-exceeded"),
-                                         &causes::Cause::code);
-  options.compact = exceeds_quota || (look.plan && report::IsFull(look));
-  options.clear_alarms = !examined.data.corrupt_members.empty();
-  return options;
 }
 
 Status RunOnBase(session::Request request, session::Request base, session::Observer& observer,

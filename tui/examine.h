@@ -3,6 +3,8 @@
 #pragma once
 
 #include "rescue/common/base/base.h"
+#include "rescue/repair/session/attached_disks.h"
+#include "rescue/repair/session/guided_repair.h"
 #include "rescue/repair/session/member_copy.h"
 #include "rescue/repair/session/pipeline.h"
 #include "tui/find_backups.h"
@@ -40,6 +42,12 @@ struct Examined : session::MemberCopy {
   std::vector<FoundBackup> backups;   // on the disk itself and on the others, best first
   bool has_latest_backup = true;      // Otherwise their contents do not show which one that is.
 
+  // The unread disks, by path, that cannot have writes which this one lacks.
+  std::map<std::string, session::Ignored> ignored;
+
+  bool has_never_joined() const {
+    return is_locked() && look.disk && look.disk->found.has_never_joined;
+  }
   bool is_locked() const { return !status && status.error().kind == ErrorKind::kCannotUnlock; }
   bool is_empty() const { return !status && session::MeansNoData(status.error()); }
   // Its repair is refused, because another directory on its node has better data.
@@ -54,10 +62,6 @@ struct Examined : session::MemberCopy {
   // A rescue was cut short while it was writing, and has to be undone before anything else.
   bool is_interrupted() const;
 };
-
-// Returns the options with what etcd needs besides to accept writes: a compaction if the database
-// is full, and no CORRUPT alarm.
-etcd::PlanOptions WithAlarmsCured(etcd::PlanOptions options, const Examined& examined);
 
 // Returns a request that names the place and can unlock it.
 using RequestFor = std::function<session::Request(const Place&)>;

@@ -159,5 +159,17 @@ TEST_CASE("ARestoreThatTheSealedSecretMayNotDoOffersToEnterTheMasterSecret") {
   CHECK(FocusedChoice(story.model) == "/etcd-snapshot.db on /dev/vdc");
 }
 
+TEST_CASE("TheMenuRemembersARescueAfterStartingOver") {
+  Story story;
+  ToDone(story);
+  CHECK(IsClaimed(story.model));
+  story.Choose("More");
+  story.Choose("Start over");
+  story.Work();
+  CHECK_FALSE(IsClaimed(story.model));
+  (void)Do(story.model, Action::kMenu);
+  CHECK(Says(story.model, "changes stay in place"));
+}
+
 }  // namespace
 }  // namespace rescue::tui::testing

@@ -132,6 +132,11 @@ int ExitCodeOf(const Model& model) {
   return is_done ? 0 : static_cast<int>(ErrorKind::kRefused);
 }
 
+bool IsClaimed(const Model& model) {
+  const bool is_typing = !Trimmed(model.secret.text()).empty() || !model.typed_confirmation.empty();
+  return model.is_claimed || is_typing;
+}
+
 View Show(const Model& model) { return CurrentPage(model).view; }
 
 Effects Begin(Model& model) {
@@ -334,6 +339,7 @@ Effects StartOver(Model& model) {
   anew.setup = std::move(model.setup);
   anew.log = std::move(model.log);
   anew.now = model.now;
+  anew.has_written = model.has_written;
   anew.is_tpm_spent = model.is_tpm_spent;
   model = std::move(anew);
   std::ranges::move(Begin(model), std::back_inserter(effects));
@@ -352,6 +358,7 @@ Effects Start(Model& model, TaskKind kind, std::string what, Task task) {
   model.work = Work{};
   model.work.running = true;
   model.work.kind = kind;
+  if (model.work.writes()) model.is_claimed = true;
   Log(model, what + ":");
   model.work.what = std::move(what);
   model.work.began = model.now;

@@ -53,7 +53,8 @@ struct Setup {
   std::string after;        // disks are looked at once this file is there; at once when empty
   bool appliance = false;   // the machine is ours: power off and reboot instead of an exit
   const secret::AgeIdentity* key =
-      nullptr;  // for which input may be encrypted; null: there is none
+      nullptr;                 // for which input may be encrypted; null: there is none
+  report::Medium output = {};  // standard output, where the next steps are printed at the end
 };
 
 // The settings of a plan: the resulting request, and what was typed for each option.
@@ -116,6 +117,9 @@ struct Model {
   std::deque<std::string> log;
   Work work;
   std::int64_t now = 0;  // milliseconds, of a clock that only goes forward
+
+  bool has_written = false;  // An apply or undo has run, also a client's, or before starting over.
+  bool is_claimed = false;   // The operator has used a secret, confirmed, or dismissed a client.
 
   // Disks
   std::optional<std::set<std::string>> devices;  // at the last scan
@@ -226,6 +230,9 @@ void Log(Model& model, std::string line);
 
 // Of the last apply or undo; "refused" when there was none, unless nothing was to be done.
 int ExitCodeOf(const Model& model);
+
+// Whether a JSON-RPC client would take a secret, a decision or a result away from the operator.
+bool IsClaimed(const Model& model);
 
 View Show(const Model& model);
 // What other consoles see while `owner` is in charge; `asking`: whether to take over.

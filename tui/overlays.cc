@@ -46,7 +46,8 @@ void SayHelp(const Model& model, Page& page) {
       "the other disks then keep their data.",
       "The wizard searches attached disks without etcd data, and the usual backup directories of "
       "the chosen disk. The newest backup comes first. It is verified before you confirm.",
-      "Undo restores every changed byte, as long as etcd has not started on the result. Starting "
+      "Undo rolls back the repair of etcd's data, as long as etcd has not started on the result. "
+      "Starting "
       "over wipes all keys from memory and scans the disks again."};
   static_assert(std::size(kHelp) == CountOf<Screen>());
   page.view.title = fmt::format("Help: {}", Title(model.screen));
@@ -97,9 +98,7 @@ void SayDetails(const Model& model, Page& page) {
 // Everything that has a function key can be chosen here too, because some consoles swallow those.
 void AddMenu(const Model& model, const View& below, Page& page) {
   page.view.title = "Menu";
-  page.Say(model.applied || model.undone || model.is_resuming
-               ? "If you leave, the changes stay in place."
-               : "Nothing was changed.");
+  page.Say(model.has_written ? "If you leave, any changes stay in place." : "Nothing was changed.");
   page.Add(Choice{"Return to the wizard"}, CloseOverlay);
   for (const Command& command : below.commands) {
     if (FunctionKeyOf(command.action) == 0 || command.action == Action::kMenu) continue;
@@ -141,6 +140,8 @@ Page WorkPage(const Model& model) {
   const Work& work = model.work;
   Page page = Blank(model);
   View& view = page.view;
+  view.title = WordFor(
+      work.kind, {"Disks", "Examining", "Planning", "Writing", "Undoing", "Sealing", "Saving"});
   page.Say(work.what, Style::kStrong);
   Gauge gauge;
   gauge.text = "Working";

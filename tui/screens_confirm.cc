@@ -23,11 +23,7 @@ std::vector<std::string> LossesOf(const session::Outcome& outcome) {
   if (!losses.empty() && !(plan.lost_details.empty() && plan.affected_keys.names.empty())) {
     losses.back() += " (details: F3)";
   }
-  for (const auto& [code, worst_case] : etcd::kAcceptable) {
-    if (outcome.options.accepted.contains(std::string(code))) {
-      losses.push_back(fmt::format("in the worst case, {}", worst_case));
-    }
-  }
+  std::ranges::move(session::DescribeWorstCases(outcome.options), std::back_inserter(losses));
   return losses;
 }
 
@@ -96,6 +92,7 @@ void SayWhatIsKept(const Model& model, Page& page) {
 void SayPreparation(const session::Outcome& outcome, Page& page) {
   if (!outcome.disk) return;
   for (const report::AnswerLine& line : report::PreparationLines(outcome.disk->preparation)) {
+    if (line.label == "space") continue;  // The screen before has said it.
     const bool needs_consent = line.weight == report::AnswerLine::Weight::kBad;
     page.Say(
         Labelled(Capitalized(line.label), line.text, needs_consent ? Style::kBad : Style::kPlain));
@@ -180,12 +177,18 @@ std::vector<std::string> DescribeRescue(const Model& model, Page& page) {
   SayChanges(model.proposal->outcome, page);
   SayWarnings(model, page);
   page.view.commands = {{Action::kDetails, "Details"}};
-  const auto& disk = model.proposal->outcome.disk;
-  const bool is_irreversible = disk && disk->preparation.needs_consent();
-  if (!losses.empty() || !strangers.empty() || is_irreversible) return {"accept"};
+  const std::string word(losses.empty() ? session::ConfirmationWord(model.proposal->outcome)
+                                        : session::kAcceptWord);
+  if (word == session::kAcceptWord) {
+    // Only what has to be accepted stands out.
+    for (Line& line : page.view.body) {
+      if (line.style == Style::kGood || line.style == Style::kWarn) line.style = Style::kPlain;
+    }
+    return {word};
+  }
   // Scripts type the words that the command line asks for.
   std::vector<std::string> words = report::ConfirmingWords(*model.proposal->outcome.plan);
-  words.insert(words.begin(), "rescue");
+  words.insert(words.begin(), word);
   return words;
 }
 
@@ -194,8 +197,10 @@ std::vector<std::string> DescribeUndo(const Model& model, Page& page) {
            Style::kStrong);
   page.Say("");
   page.Say(
-      "Every changed file gets its previous content, owner, mode and modification time back. "
-      "If a file has been modified since the rescue, nothing is written.");
+      "The repair of etcd's data is rolled back. If a file has been modified since the rescue, "
+      "nothing is written.");
+  if (model.chosen().place.is_disk())
+    page.Say("Undo does not restore files that were deleted to make room, or corrupt sectors.");
   return {"undo"};
 }
 

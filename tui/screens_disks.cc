@@ -76,6 +76,8 @@ Choice DescribeCandidate(const Model& model, const disk::FoundDisk& disk) {
   }
   if (disk.read_only) choice.label += "  READ-ONLY";
   for (const std::string& etcd : disk.etcds) choice.details.push_back(Text(etcd));
+  if (disk.has_never_joined)
+    choice.details.push_back(Text("its node never joined, so it is ignored if it stays locked"));
   if (disk.is_emptied) choice.details.push_back(Text(disk.why));
   std::vector<std::string> identity;
   if (!disk.luks_uuid.empty()) identity.push_back("UUID " + disk.luks_uuid);
@@ -133,7 +135,10 @@ Effects ContinueFromDisks(Model& model, bool wants_backup) {
   }
   model.wants_backup = wants_backup;
   const bool needs_secret = std::ranges::any_of(places, [&](const Place& place) {
-    return IsEncrypted(place) && !model.unlocked.contains(place.luks_uuid);
+    const bool has_no_key = std::ranges::any_of(model.examined, [&](const Examined& one) {
+      return one.has_never_joined() && one.place.luks_uuid == place.luks_uuid;
+    });
+    return IsEncrypted(place) && !has_no_key && !model.unlocked.contains(place.luks_uuid);
   });
   return needs_secret ? AskForSecret(model, Purpose::kRescue) : ExamineMarked(model, std::nullopt);
 }
@@ -316,6 +321,7 @@ std::vector<etcd::Copy> UnreadDisks(const Model& model) {
   for (std::size_t i = 0; i < model.examined.size(); ++i) {
     const Examined& other = model.examined[i];
     if (i == model.assessment.chosen || other.has_data() || other.is_empty()) continue;
+    if (model.chosen().ignored.contains(other.place.disk)) continue;
     const disk::FoundDisk* const disk = DiskAt(model, other.place.disk);
     if (disk != nullptr && !session::MayHoldEtcd(*disk)) continue;
     unread.push_back(session::UnreadablePlace(other.place.Name(),
@@ -331,6 +337,7 @@ std::vector<std::string> SetAside(const Model& model) {
   std::vector<std::string> lines;
   for (std::size_t i = 0; i < model.marks.size(); ++i) {
     if (model.marks[i] || (UsesDisks(model) && !model.disks[i].is_candidate)) continue;
+    if (UsesDisks(model) && model.disks[i].has_never_joined) continue;
     lines.push_back(NotCompared(
         UsesDisks(model) ? model.disks[i].path : model.setup.data_directories[i], "not marked"));
   }
@@ -338,6 +345,9 @@ std::vector<std::string> SetAside(const Model& model) {
     const Examined& other = model.examined[i];
     if (!other.has_data() || compat::Contains(model.assessment.cluster, i)) continue;
     lines.push_back(other.place.Name() + " belongs to another cluster, and stays as it is");
+  }
+  for (const auto& [path, reason] : model.chosen().ignored) {
+    if (reason != session::Ignored::kNeverJoined) lines.push_back(Describe(reason, path));
   }
   return lines;
 }

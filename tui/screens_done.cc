@@ -88,7 +88,7 @@ Effects SaveReport(Model& model, std::optional<disk::FoundDisk> disk) {
                        : model.applied ? session::Command::kApply
                                        : session::Command::kPlan;
   std::string text =
-      report::Joined(model.result_status ? report::ToText(report::Answer(command, model.result))
+      report::Joined(model.result_status ? report::LayOut(report::Answer(command, model.result))
                                          : report::ToText(model.result_status.error()));
   text += report::Joined(report::ToText(ResultToShow(model)));
   std::string json = JsonText(report::ToJson(command, model.result, model.result_status)) + "\n";
@@ -109,7 +109,10 @@ Page DonePage(const Model& model) {
     page.Add(Choice{"Start over"}, StartOver);
   } else if (model.undone) {
     page.view.title = "Undone";
-    page.Say("Undone: every changed file is exactly as it was before the rescue.", Style::kGood);
+    for (const report::AnswerLine& line : report::Answer(session::Command::kUndo, model.result)) {
+      page.Say(line.label.empty() ? Text(line.text, Style::kGood)
+                                  : Text(Capitalized(line.text) + ".", Style::kWarn));
+    }
     page.Say("The original problem, such as quorum loss, is back, so etcd will stay down.");
   } else {
     SayWhatWasRescued(model, page);

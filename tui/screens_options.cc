@@ -22,9 +22,9 @@ constexpr SettingText kSettingTexts[] = {
     {"peer-url", "Peer URL", "where the other members will reach this one"},
     {"bump-revision", "Revision bump", "empty: chosen automatically; 0: no bump"},
     {"mark-compacted", "Mark as compacted", "makes clients reload their data after the bump"},
-    {"clear-alarms", "Clear alarms", "including those of lost members"},
+    {"clear-alarms", "Clear alarms", "clears all alarms, including those of lost members"},
     {"compact", "Compact", "drops old revisions, and clears the NOSPACE alarm"},
-    {"commit", "WAL entries to keep", "log-end: all; known: only those known as committed"},
+    {"commit", "Keep the whole WAL", "without it, acknowledged writes may be lost"},
     {"initial-cluster-token", "Cluster token", "the new IDs are derived from it"},
     {"to-revision", "Up to revision", "empty: all of the backup"},
     {"accept-hash-mismatch", "Ignore the checksum", "the snapshot's data may then be corrupt"}};
@@ -70,9 +70,9 @@ Field FieldOf(const Model& model, const session::Option& option) {
   const session::Slot slot = option.slot(scratch);
   field.value = session::OptionText(slot);
   const auto typed = model.form.typed.find(std::string(option.name));
-  if (std::holds_alternative<bool*>(slot)) {
+  if (std::holds_alternative<bool*>(slot) || option.name == "commit") {
     field.kind = Field::Kind::kToggle;
-    field.on = field.value == "yes";
+    field.on = field.value == "yes" || field.value == "log-end";
   } else if (typed != model.form.typed.end()) {
     field.value = typed->second;
     const Status taken = session::SetOption(slot, typed->second);
@@ -85,6 +85,7 @@ Field FieldOf(const Model& model, const session::Option& option) {
 
 void SetSetting(Model& model, const session::Option& option, std::string_view value) {
   etcd::PlanOptions& options = model.form.request.change.options;
+  if (option.name == "commit") value = value == "yes" ? "log-end" : "known";
   model.notice.clear();
   model.form.typed[std::string(option.name)] = value;
   // What is wrong stays as it was typed, with the reason below it.
@@ -126,7 +127,7 @@ Effects ChooseStrategy(Model& model, std::size_t position) {
     model.form.alternative = position;
     const etcd::Alternative& way = chosen.look.advice->alternatives[position];
     etcd::PlanOptions& options = model.form.request.change.options;
-    options = WithAlarmsCured(way.options, chosen);
+    options = session::WithAlarmsCured(way.options, chosen.look);
     // Its loss is not known yet. The Confirm screen states it, and asks for its acceptance.
     if (way.error) options.accept_loss = true;
   }

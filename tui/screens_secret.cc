@@ -53,6 +53,7 @@ Effects AskFor(Model& model, SecretStep step) {
 
 Effects UseSecret(Model& model, SecretFrom from, std::string received = {}) {
   WipeSecret(model);
+  model.is_claimed = true;
   if (model.purpose == Purpose::kUndo) return Undo(model, std::move(from));
   if (model.purpose == Purpose::kRescue) {
     return ExamineMarked(model, std::move(from), std::move(received));
@@ -255,17 +256,17 @@ void SayWhySecretIsNeeded(const Model& model, const disk::FoundDisk* other_kind,
         fmt::format("{} {} encrypted.", JoinWithAnd(names), Plural(names.size(), "is", "are")));
   }
   if (other_kind == nullptr) {
+    if (model.setup.key == nullptr)
+      return page.Say("Enter the content of constellation-mastersecret.json, or a disk's key.");
+    if (!model.has_clipboard) {
+      page.Say(
+          "The serial console saves you the typing. Here, type the content "
+          "of constellation-mastersecret.json, or one disk's key in hex or base64.");
+    }
     OfferEncryption(model, "the master secret", "run this on your workstation",
                     "constellation-mastersecret.json", page);
-    if (model.setup.key == nullptr) {
-      page.Say("Enter the content of constellation-mastersecret.json, or a disk's key.");
-    } else if (model.has_clipboard) {
+    if (model.has_clipboard)
       page.Say("You can also paste the file itself, or one disk's key in hex or base64.");
-    } else {
-      page.Say(
-          "You can also type the file's content, or one disk's key in hex or base64. The serial "
-          "console saves you the typing.");
-    }
     return;
   }
   if (secret::IsTalosVolume(other_kind->partition)) {

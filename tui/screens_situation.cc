@@ -19,6 +19,7 @@ std::string ShortPath(const std::string& path) {
 std::string DescribeState(const Model& model, std::size_t position) {
   const Examined& one = model.examined[position];
   const Assessment& assessment = model.assessment;
+  if (one.has_never_joined()) return "never joined; ignored";
   if (one.is_locked()) return "locked";
   if (one.is_interrupted()) return "rescue interrupted";
   if (one.is_empty()) return "no etcd data";
@@ -61,7 +62,8 @@ void SayMembers(const Model& model, Page& page) {
   };
   const auto add_disk = [&](std::size_t i) {
     const Examined& one = model.examined[i];
-    rows.push_back({name_of(one.member), ShortPath(one.place.Name()), DescribeState(model, i)});
+    rows.push_back({one.has_never_joined() ? "replacement" : name_of(one.member),
+                    ShortPath(one.place.Name()), DescribeState(model, i)});
   };
   add_disk(model.assessment.chosen);
   for (std::size_t i = 0; i < model.examined.size(); ++i) {
@@ -189,8 +191,12 @@ void AddSidePaths(const Model& model, Page& page) {
   const auto can_be_unlocked = [&](const Examined& one) {
     return one.is_locked() && compat::Contains(unread, one.place.Name(), &etcd::Copy::label);
   };
-  if (std::ranges::any_of(model.examined, can_be_unlocked)) {
-    page.FocusNext();
+  const auto has_secret = [&](const Examined& one) {
+    return can_be_unlocked(one) ||
+           (model.chosen().ignored.contains(one.place.disk) && !one.has_never_joined());
+  };
+  if (std::ranges::any_of(model.examined, can_be_unlocked)) page.FocusNext();
+  if (std::ranges::any_of(model.examined, has_secret)) {
     page.Add(Choice{"Enter another secret, for the locked disk"},
              [](Model& m) { return AskForSecret(m, Purpose::kRescue); });
   }
@@ -253,6 +259,8 @@ void ShowRepair(const Model& model, Page& page) {
   const bool is_compared = model.assessment.cluster.size() > 1;
   const bool has_own_fault = cause != nullptr && (!is_compared || cause->code != "quorum-lost");
   page.Say(has_own_fault ? cause->summary : DescribeQuorum(model), Style::kStrong);
+  if (const auto& disk = model.chosen().proposal->outcome.disk; disk && disk->preparation.full)
+    page.Say(Capitalized(report::Describe(*disk->preparation.full)) + ".", Style::kWarn);
   const causes::ApplyPermit& permit = model.chosen().proposal->outcome.members;
   if (permit.is_member_running) page.Say(Capitalized(permit.warning) + ".", Style::kWarn);
   if (!permit.caution.empty()) page.Say(Capitalized(permit.caution) + ".", Style::kWarn);

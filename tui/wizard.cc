@@ -322,6 +322,7 @@ class Wizard {
       const auto key = slot.console->keys.Next(model_.now);
       if (!key) return;
       HearKey(number, *key);
+      was_claimed_ = was_claimed_ || IsClaimed(model_) || model_.pasting;
     }
   }
 
@@ -391,19 +392,21 @@ class Wizard {
 
   void GiveControl(std::size_t number) {
     owner_ = number;
-    slots_[number].console->AllowFlowControl();
+    slots_[number].console->AllowFlowControl(true);
     Changed(true);
   }
 
   // ---- a JSON-RPC client in place of a person ----
 
+  // A stray key, such as the Enter that wakes a cloud's console, does not keep a client out.
+  bool IsFree() const { return !client_ && !IsClaimed(model_); }
   // The first scan ends only when the machine has been locked down, so a client waits for it too.
-  bool AcceptsClient() const { return !owner_ && !client_ && !model_.work.running; }
+  bool AcceptsClient() const { return IsFree() && !model_.work.running; }
 
   void OfferToClients(Slot& slot) {
     Console& console = *slot.console;
     console.input.Expire(model_.now);
-    const bool is_free = !owner_ && !client_;
+    const bool is_free = IsFree();
     // The bytes of a console that nobody reads must not pile up.
     if (!console.is_open() || console.is_busy() || model_.now < slot.offer_at) return;
     if (is_free && !AcceptsClient()) return;
@@ -414,13 +417,22 @@ class Wizard {
     if (!console.Flush()) HangUp(slot);
   }
 
+  void AdmitClient(Console& console) {
+    Log(model_, fmt::format("taken over by a JSON-RPC client on {}", console.name()));
+    // A recording of the console has the operator's encrypted secret, which a client could send.
+    if (std::exchange(was_claimed_, false)) model_.setup.key = secret::RenewOneTimeKey();
+    owner_.reset();
+    console.AllowFlowControl(false);
+    client_.emplace(console, *rpc_);
+    Changed(true);
+  }
+
   // Takes a client's greeting or records out of `bytes`, and returns those for the keyboard.
   std::span<std::byte> HearClient(std::size_t number, std::span<std::byte> bytes) {
     Console& console = *slots_[number].console;
     rpc::ConsoleInput::Sorted sorted = console.input.Sort(bytes, model_.now);
     if (sorted.greeting == token_ && AcceptsClient() && !console.keys.HoldsBytes()) {
-      Log(model_, fmt::format("taken over by a JSON-RPC client on {}", console.name()));
-      client_.emplace(console, *rpc_);
+      AdmitClient(console);
     }
     if (client_ && client_->IsOn(console) && !sorted.records.empty()) {
       client_->Receive(std::move(sorted.records));
@@ -458,7 +470,9 @@ class Wizard {
     client_result_ = client_->result();
     for (const Line& line : client_result_) Log(model_, line.text);
     for (const std::string& line : client_->summary()) Log(model_, line);
-    model_.is_tpm_spent = client_->has_used_tpm();
+    model_.is_tpm_spent = model_.is_tpm_spent || client_->has_used_tpm();
+    model_.has_written = model_.has_written || client_->has_written();
+    token_ = rpc::NewConsoleToken();
     client_.reset();
     // A recording of the console has the client's encrypted secret, which a person could paste.
     model_.setup.key = secret::RenewOneTimeKey();
@@ -467,6 +481,7 @@ class Wizard {
       Redraw(slot);
     }
     Handle(StartOver(model_));
+    model_.is_claimed = true;
   }
 
   // ---- effects ----
@@ -500,6 +515,7 @@ class Wizard {
   std::vector<LogSource> sources_;
   UniqueFd signals_ = WatchWizardSignals();
   SecretBytes input_{4096};
+  bool was_claimed_ = false;  // since the last client
   bool ending_ = false;
   std::optional<Leave> leave_;
 };

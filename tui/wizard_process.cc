@@ -31,7 +31,8 @@ void PrintNextSteps(const Model& model) {
     next.way = place.CommandFor("next");
   }
   const auto command = model.undone ? session::Command::kUndo : session::Command::kApply;
-  for (const auto& line : report::ToText(report::Answer(command, model.result, next))) {
+  const report::TextLines lines = report::LayOut(report::Answer(command, model.result, next));
+  for (const auto& line : report::Format(lines, model.setup.output)) {
     (void)std::puts(line.c_str());
   }
 }

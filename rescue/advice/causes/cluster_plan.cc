@@ -322,12 +322,17 @@ class Planner {
 
   void Start(const Nodes& intact) {
     const Members members = MembersOf(intact);
+    const Members stopped =
+        MembersOf(Select(intact, [](const NodeReport& node) { return !node.member.responds; }));
     const std::string verdict = plan_.comparison.needs_choice
                                     ? "The data of " + plan_.kept + " is kept"
                                     : "No rescue is needed";
+    const std::string state =
+        fmt::format("{} {} intact", NamesOf(members), Plural(members.size(), "is", "are"));
     plan_.summary =
-        fmt::format("{}: {} {} intact, and {} quorum.", verdict, NamesOf(members),
-                    Plural(members.size(), "is", "are"), Plural(members.size(), "has", "have"));
+        stopped.empty()
+            ? fmt::format("{}: {}, which is enough for quorum.", verdict, state)
+            : fmt::format("Start {} to restore quorum. {}: {}.", NamesOf(stopped), verdict, state);
     const Nodes outsiders = Outsiders();
     StateLossOfOtherCopies();
     for (const NodeReport* node : intact) plan_.started.push_back(node->data.label);

@@ -50,7 +50,8 @@ std::string StepsOfPlan(const ClusterPlan& plan) {
 
 TEST_CASE("TwoIntactMembersOfThreeNeedNoRescue") {
   const auto plan = PlanCluster(ReportsOf({State::kStopped, State::kStale, State::kCorrupt}));
-  CHECK(plan->summary == "No rescue is needed: m0 and m1 are intact, and have quorum.");
+  CHECK(plan->summary ==
+        "Start m0 and m1 to restore quorum. No rescue is needed: m0 and m1 are intact.");
   CHECK(StepsOfPlan(*plan) == "m0: start; m1: start; ");
   CHECK(TextOf(plan->later.at(0)).contains("on m2: etcd-rescue rejoin"));
 }

@@ -35,7 +35,7 @@ Cause UnlessClusterReturns(const Situation& s, Cause cause, Steps steps) {
   const Members others = Joined({s.stopped, s.unreachable, s.not_asked});
   cause.question = others.empty() ? "are all other members lost for good?" : AskWhetherOff(others);
   cause.if_yes = std::move(steps);
-  cause.steps = others.empty() ? Say("run etcd-rescue diagnose on another member", Action::kLook)
+  cause.steps = others.empty() ? Say("run `etcd-rescue diagnose` on another member", Action::kLook)
                                : DiagnoseOn(others.front());
   return cause;
 }

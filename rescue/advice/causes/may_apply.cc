@@ -28,15 +28,18 @@ Status CheckPeerCertificates(const Situation& s, const ApplyIntent& intent) {
       RenewCertificates(s));
 }
 
+std::string MustStayOff(const Members& members) {
+  return members.empty() ? "" : NamesOf(members) + " must be switched off, and must stay off.";
+}
+
 Status CheckNotConnected(const Situation& s) {
   if (!s.process.is_connected.is_yes()) return {};
   return WithSteps(
-      Fail(
-          ErrorKind::kRefused, "in-use",
-          "etcd on this node is connected to another member, so the cluster may have quorum",
-          fmt::format("run `etcd-rescue diagnose {}` to see the state of the cluster. If quorum is "
-                      "lost for good, {}, then run this command again",
-                      TargetArguments(s.commands), InOneLine(s.commands.stop))),
+      Fail(ErrorKind::kRefused, "in-use",
+           "etcd on this node is connected to another member, so the cluster may have quorum",
+           Offer("run `etcd-rescue diagnose {}` to see the state of the cluster. If quorum is "
+                 "lost for good, {}, then run this command again",
+                 TargetArguments(s.commands), InOneLine(s.commands.stop))),
       {{.sentence = "wait a minute, and run this command again; if etcd is still connected, check "
                     "the network between the members",
         .action = Action::kWait}});
@@ -181,6 +184,7 @@ ApplyPermit DescribeDoubts(const Situation& s, const RunningMembers& running) {
   ApplyPermit permit;
   permit.not_responding = Joined({s.stopped, s.unreachable});
   permit.question = AskWhetherOff(Joined({s.unreachable, s.not_asked}));
+  permit.condition = MustStayOff(Joined({s.unreachable, s.not_asked}));
   if (const Members moved = FindMovedMembers(s); !moved.empty()) {
     permit.caution = fmt::format(
         "{} {} another cluster, perhaps after a restore, and this data would become a second "
@@ -198,6 +202,7 @@ ApplyPermit DescribeDoubts(const Situation& s, const RunningMembers& running) {
   if (permit.is_member_running) return permit;
   if (!s.knows_members()) {
     permit.question = "is this the only member, or are all others lost or empty?";
+    permit.condition = "All other members must be lost or empty.";
     return permit;
   }
   Members unknown;
@@ -273,7 +278,8 @@ ApplyPermit PermitForMembersOfBackup(const std::vector<raftlog::Member>& members
   return {.warning = DescribeUnknown(
               members, {"etcd-rescue never contacts member addresses found in a backup"}),
           .were_all_asked = false,
-          .question = AskWhetherOff(members)};
+          .question = AskWhetherOff(members),
+          .condition = MustStayOff(members)};
 }
 
 }  // namespace rescue::causes

@@ -26,7 +26,8 @@ struct ApplyPermit {
   std::string warning = {};                          // empty if nothing is unknown
   bool is_member_running = false;                    // the warning is about such a member
   bool were_all_asked = true;
-  std::string question = {};  // "are cp-1 and cp-2 switched off?"; may be empty
+  std::string question = {};   // "are cp-1 and cp-2 switched off?"; may be empty
+  std::string condition = {};  // the same as a sentence before a prompt: "cp-1 must stay off."
   // One line for each other copy on this machine that has writes which the result lacks.
   std::vector<std::string> left_behind = {};
   std::string caution = {};  // about members whose disks may be better; may be empty

@@ -131,7 +131,7 @@ Detected ConfigurationInvalid(const Situation& s) {
   const bool needs_reload = first.file.contains("/systemd/") && !s.is_copy;
   cause.steps = Say(fmt::format(
       "{} {}{}; then run this command again", first.line == 0 ? "create or correct" : "correct",
-      PlaceOfFault(first), needs_reload ? ", and run systemctl daemon-reload" : ""));
+      PlaceOfFault(first), needs_reload ? ", and run `systemctl daemon-reload`" : ""));
   return cause;
 }
 

@@ -4,6 +4,7 @@
 #include <ranges>
 
 #include "rescue/advice/causes/table.h"
+#include "rescue/common/base/wrap.h"
 #include "tests/support/fixtures.h"
 
 namespace rescue::causes {

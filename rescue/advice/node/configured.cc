@@ -217,7 +217,7 @@ class ConfigurationReader {
     AddAbsent(mount, found.data_directory, files, found);
     std::string why = path ? "" : "; the data directory is not on this volume";
     if (found.is_started_first) {
-      why = fmt::format("; files inside a container are visible only while it is running: {}",
+      why = fmt::format("; files inside a container are visible only while it is running: `{}`",
                         HowToStart(found.host).command.shell);
     } else if (mount != nullptr) {
       why = fmt::format("; the node mounts {} at {}", Printable(mount->what), mount->at);
@@ -240,7 +240,7 @@ class ConfigurationReader {
         Error(ErrorKind::kDataDamaged, "no-data-directory",
               fmt::format("cannot find the data directory: the node mounts {} at {}",
                           Printable(mount->what), mount->at),
-              above_ ? Offer("mount it first: mount {}", mount->at)
+              above_ ? "mount it first: " + AsCommand("mount " + ShellWord(mount->at))
                      : Offer("[specify that disk with <--disk>]"));
   }
 

@@ -410,8 +410,8 @@ std::vector<NodeKind> MakeKinds() {
             .resume = kResumeDruid,
             .etcdctl = {.told = Told::kByRow},
             // gardener/etcd-wrapper, docs/deployment/ops.md
-            .no_etcdctl = "kubectl -n {namespace} debug -it {survivor} --image=IMAGE "
-                          "--target=etcd, where IMAGE is etcd-wrapper's "
+            .no_etcdctl = "`kubectl -n {namespace} debug -it {survivor} --image=IMAGE "
+                          "--target=etcd`, where IMAGE is etcd-wrapper's "
                           "operations image; in that container, print-etcd-cheatsheet shows the "
                           "arguments for "
                           "etcdctl"}}),
@@ -424,8 +424,8 @@ std::vector<NodeKind> MakeKinds() {
             {// Its start script asks as many members as there are, by number from 0 on: another one
              // alone is never found, and who is to join founds a new cluster.
              .start_note = "pod 0 must start first. If the survivor is another pod, copy this data "
-                           "directory to the volume of pod 0, and run etcd-rescue apply DIR "
-                           "--peer-url=URL there, with the peer URL of pod 0",
+                           "directory to the volume of pod 0, and run `etcd-rescue apply DIR "
+                           "--peer-url=URL` there, with the peer URL of pod 0",
              .start = "kubectl -n {namespace} scale statefulset {statefulset} --replicas=1",
              // With the state `new`, the script waits for all pods and founds a second cluster.
              .others = {Explained("only with chart 10 or older (Helm: initialClusterState), make "
@@ -461,8 +461,8 @@ std::vector<NodeKind> MakeKinds() {
       With(
           SetFamily(),
           {{.name = "kubermatic", .data_directory = "/pod_*", .claim_template = "data"},
-           {.start_note = "first delete the volume of each lost member, with kubectl -n "
-                          "{namespace} delete pvc {template}-{pod}",
+           {.start_note = "first delete the volume of each lost member, with `kubectl -n "
+                          "{namespace} delete pvc {template}-{pod}`",
             .start = "kubectl -n {namespace} scale statefulset {statefulset} --replicas={replicas}",
             .others = {Sentence("nothing to do: etcd-launcher adds the members one at a time"),
                        InLine("then", kResumeKubermatic)},

@@ -193,8 +193,9 @@ std::string OrdinalOf(const Node& node, std::string_view member_name) {
 
 }  // namespace
 
-std::string NodeCommand::InProse() const {
-  return lookups.empty() ? shell : fmt::format("{} ({})", shell, InOneLine(lookups));
+Prose NodeCommand::InProse() const {
+  return lookups.empty() ? AsCommand(shell)
+                         : Offer("{} ({})", AsCommand(shell), InOneLine(lookups));
 }
 
 NodeCommand CommandFor(const Node& node, Template command, const Words& member) {

@@ -13,7 +13,7 @@ struct NodeCommand {
 
   bool empty() const { return shell.empty(); }
   // Returns the command with its lookups in parentheses, for use inside a sentence.
-  std::string InProse() const;
+  Prose InProse() const;
 };
 
 // `member` has the words that stand for a member (KindProcedures::others).

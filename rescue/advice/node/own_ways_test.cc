@@ -265,7 +265,7 @@ TEST_CASE("What Docker 29 has in no volume is found while the container runs") {
   volume.Add(std::string(kDocker), text);
   CHECK(volume.Find().data_directory == "var/lib/docker/rootfs/overlayfs/0a1b/d");
   std::filesystem::remove_all(volume.directory.path() / "var/lib/docker/rootfs");
-  CHECK(volume.FindError().message.ends_with("while it is running: docker start etcd)"));
+  CHECK(volume.FindError().message.ends_with("while it is running: `docker start etcd`)"));
 }
 
 TEST_CASE("A container that was stopped is a former etcd where a manifest names another") {

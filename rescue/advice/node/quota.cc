@@ -9,7 +9,7 @@ constexpr std::string_view kQuotaFlag = "quota-backend-bytes";
 
 std::string QuotaInFile(ManifestForm form, const std::string& file, std::uint64_t bytes) {
   if (file.contains(".service")) {
-    return fmt::format("add --{}={} to ExecStart in {}, then run systemctl daemon-reload",
+    return fmt::format("add --{}={} to ExecStart in {}, then run `systemctl daemon-reload`",
                        kQuotaFlag, bytes, file);
   }
   switch (form) {
@@ -58,7 +58,7 @@ std::string HowToSetQuota(const Layout* layout, std::uint64_t bytes) {
                        Printable(layout->host.manifest.value, 200));
   }
   if (kind.name == "talos") {
-    return fmt::format("set cluster.etcd.extraArgs.{} to \"{}\" with talosctl edit machineconfig",
+    return fmt::format("set cluster.etcd.extraArgs.{} to \"{}\" with `talosctl edit machineconfig`",
                        kQuotaFlag, bytes);
   }
   if (!layout->etcd) return anywhere;
@@ -71,7 +71,7 @@ std::string HowToSetQuota(const Layout* layout, std::uint64_t bytes) {
       where != etcd.where.end() && where->second.place.contains('/')) {
     const bool is_unit = where->second.place.contains(".service");
     return fmt::format("set {} to {}{}", Printable(where->second.Text(), 200), bytes,
-                       is_unit ? ", then run systemctl daemon-reload" : "");
+                       is_unit ? ", then run `systemctl daemon-reload`" : "");
   }
   if (!etcd.config_file.empty()) {
     return QuotaInFile(ManifestForm::kYaml, Printable(etcd.config_file, 200), bytes);

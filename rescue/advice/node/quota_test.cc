@@ -50,7 +50,7 @@ TEST_CASE("NamesThePlaceWhereThisNodeSetsTheQuota") {
   CHECK(how("kubeadm", "/m/etcd.yaml", "5") == "set --quota-backend-bytes in /m/etcd.yaml to 7");
   CHECK(how("debian", "/etc/default/etcd", "") ==
         "add the line ETCD_QUOTA_BACKEND_BYTES=7 to /etc/default/etcd");
-  CHECK(how("service", "/s/etcd.service", "5").ends_with("systemctl daemon-reload"));
+  CHECK(how("service", "/s/etcd.service", "5").ends_with("`systemctl daemon-reload`"));
   CHECK(how("k3s", "/db/etcd/config", "5") ==
         "add \"quota-backend-bytes=7\" to the etcd-arg list in /etc/rancher/k3s/config.yaml");
   CHECK(HowToSetQuota(nullptr, 7) == "start etcd with --quota-backend-bytes=7");

@@ -65,7 +65,7 @@ Steps JoinSteps(const node::Node& host, const raftlog::Member& survivor,
     Append(steps, BringBack(survivor, others, host));
   } else {
     steps.push_back(
-        {.sentence = fmt::format("for a new machine, etcd-rescue next shows the commands for {}",
+        {.sentence = fmt::format("for a new machine, `etcd-rescue next` shows the commands for {}",
                                  host.kind->name)});
   }
   return steps;

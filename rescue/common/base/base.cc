@@ -157,18 +157,6 @@ std::unexpected<Error> FailErrno(std::string_view operation, std::string_view ob
               forbidden ? HintForDeniedAccess() : "");
 }
 
-std::vector<std::string> Wrapped(std::string_view text, std::size_t width) {
-  std::vector<std::string> lines(1);
-  while (!text.empty()) {
-    const std::string_view word = text.substr(0, text.find(' '));
-    if (!lines.back().empty() && lines.back().size() + 1 + word.size() > width)
-      lines.emplace_back();
-    lines.back() += (lines.back().empty() ? "" : " ") + std::string(word);
-    text.remove_prefix(std::min(word.size() + 1, text.size()));
-  }
-  return lines;
-}
-
 std::string Plural(std::uint64_t count, std::string_view one, std::string_view many) {
   std::string text(count == 1 ? one : many);
   if (const std::size_t mark = text.find('#'); mark != std::string::npos) {

@@ -109,8 +109,6 @@ std::string Escaped(std::string_view text);
 // No argument can have a zero byte, so the word for such text makes the shell refuse the command.
 std::string ShellWord(std::string_view word);
 inline bool CanBeArgument(std::string_view text) { return !text.contains('\0'); }
-// Lines of at most `width` characters, broken at blanks; a longer word has a line of its own.
-std::vector<std::string> Wrapped(std::string_view text, std::size_t width);
 
 // Reads disk structures front to back. Every read is checked against the end of the view; after a
 // failed read the reader stays where it was.

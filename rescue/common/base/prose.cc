@@ -25,7 +25,8 @@ std::vector<Prose::Piece> Prose::pieces() const {
 
 void Prose::Append(Piece piece) {
   if (piece.text.empty()) return;
-  const bool stays_plain = pieces_.empty() && !piece.is_option && !piece.needs_options;
+  const bool stays_plain =
+      pieces_.empty() && !piece.is_option && !piece.needs_options && !piece.is_command;
   if (!stays_plain && pieces_.empty()) pieces_ = pieces();
   text_ += piece.text;
   if (!stays_plain) pieces_.push_back(std::move(piece));
@@ -60,6 +61,23 @@ std::string Prose::WithOptionsAs(
 
 std::ostream& operator<<(std::ostream& out, const Prose& prose) { return out << prose.text(); }
 
+Prose AsCommand(std::string command) {
+  return Prose(std::vector<Prose::Piece>{{.text = std::move(command), .is_command = true}});
+}
+
+std::vector<Prose> SplitLines(const Prose& prose) {
+  std::vector<Prose> lines(1);
+  for (Prose::Piece& piece : prose.pieces()) {
+    const std::string text = std::move(piece.text);
+    for (std::size_t begin = 0; begin <= text.size(); begin += piece.text.size() + 1) {
+      if (begin > 0) lines.emplace_back();
+      piece.text = text.substr(begin, text.find('\n', begin) - begin);
+      lines.back() += Prose(std::vector{piece});
+    }
+  }
+  return lines;
+}
+
 Prose FromMarkup(std::string_view markup, std::initializer_list<Prose> arguments) {
   std::vector<Prose::Piece> pieces(1);
   bool needs_options = false;
@@ -72,7 +90,12 @@ Prose FromMarkup(std::string_view markup, std::initializer_list<Prose> arguments
     if (letter == '[' || letter == ']') {
       needs_options = letter == '[';
       begin_piece(false);
-    } else if (markup.starts_with("<--") || (letter == '>' && pieces.back().is_option)) {
+    } else if (markup.starts_with("<$")) {
+      begin_piece(false);
+      pieces.back().is_command = true;
+      markup.remove_prefix(1);
+    } else if (markup.starts_with("<--") ||
+               (letter == '>' && (pieces.back().is_option || pieces.back().is_command))) {
       begin_piece(letter == '<');
     } else if (markup.starts_with("{}") && argument != arguments.end()) {
       for (Prose::Piece& piece : (argument++)->pieces()) {

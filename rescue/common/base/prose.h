@@ -21,6 +21,7 @@ class Prose {
     std::string text;
     bool is_option = false;      // "--disk", or with a placeholder "--disk DEVICE"
     bool needs_options = false;  // it makes no sense where no option can be given
+    bool is_command = false;     // it is meant to be pasted, so it is never wrapped
   };
 
   Prose();
@@ -59,9 +60,14 @@ class Prose {
 
 std::ostream& operator<<(std::ostream& out, const Prose& prose);
 
-// `markup` must be our own text. In it, <--name> is an option, [square brackets] enclose what needs
-// options, and each {} stands for the next argument. The arguments are never read as markup.
+// `markup` must be our own text. In it, <--name> is an option, <$ls -l> is a command without a {},
+// [square brackets] enclose what needs options, and each {} stands for the next argument. The
+// arguments are never read as markup.
 Prose FromMarkup(std::string_view markup, std::initializer_list<Prose> arguments = {});
+
+Prose AsCommand(std::string command);
+// Splits the text at its line breaks.
+std::vector<Prose> SplitLines(const Prose& prose);
 
 inline Prose AsProse(const Prose& prose) { return prose; }
 template <typename T>

@@ -46,17 +46,18 @@ std::vector<StepLine> Render(const Steps& steps) {
     if (step.command.empty()) {
       lines.push_back({prefix + step.sentence.text() + (IsHeading(steps, i) ? ":" : "")});
     } else if (step.is_one_line && !step.sentence.empty()) {
-      lines.push_back({fmt::format("{}{}: {}", prefix, step.sentence, step.command), true});
+      lines.push_back(
+          {fmt::format("{}{}: ", prefix, step.sentence) + AsCommand(step.command.text()), true});
     } else {
       if (!step.sentence.empty()) lines.push_back({step.sentence.text() + ":"});
-      lines.push_back({prefix + step.command.text(), true});
+      lines.push_back({AsCommand(prefix + step.command.text()), true});
     }
   }
   return lines;
 }
 
-std::string TextOf(const Steps& steps) {
-  std::string text;
+Prose ProseOf(const Steps& steps) {
+  Prose text;
   for (const StepLine& line : Render(steps)) text += (text.empty() ? "" : "\n") + line.text;
   return text;
 }

@@ -76,13 +76,14 @@ using Steps = std::vector<Step>;
 void Append(Steps& steps, Steps more);
 
 struct StepLine {
-  std::string text;
-  bool has_command = false;  // it must not be wrapped
+  Prose text;
+  bool has_command = false;
 };
 // A sentence ends with a colon if a command, or a step at a stated place, follows it.
 std::vector<StepLine> Render(const Steps& steps);
 // The rendered lines, separated by line breaks.
-std::string TextOf(const Steps& steps);
+Prose ProseOf(const Steps& steps);
+inline std::string TextOf(const Steps& steps) { return ProseOf(steps); }
 
 // An array of {"place", "command", "sentence", "action"}.
 nlohmann::json ToJson(const Steps& steps);

@@ -1,5 +1,7 @@
 #include "rescue/common/base/step_list.h"
 
+#include "rescue/common/base/wrap.h"
+
 namespace rescue {
 
 Step Heading(std::string sentence) {
@@ -52,11 +54,11 @@ Step ConfirmStep(Expectation expectation, std::string target, std::vector<Comman
           .action = Action::kConfirm};
 }
 
-std::string InOneLine(const Steps& steps) {
+Prose InOneLine(const Steps& steps) {
   Steps joined = steps;
   for (Step& step : joined) step.is_one_line = step.is_one_line || !step.command.empty();
   const std::vector<StepLine> lines = Render(joined);  // one for each step
-  std::string text;
+  Prose text;
   for (std::size_t i = 0; i < lines.size(); ++i) {
     if (i > 0) text += IsHeading(joined, i - 1) ? " " : "; ";
     text += lines[i].text;
@@ -64,19 +66,23 @@ std::string InOneLine(const Steps& steps) {
   return text;
 }
 
-std::string AsScript(const Steps& steps) {
+Prose AsScript(const Steps& steps) {
   const auto has_command = [](const Step& step) { return !step.command.empty(); };
-  if (std::ranges::none_of(steps, has_command)) return TextOf(steps);
+  if (std::ranges::none_of(steps, has_command)) return ProseOf(steps);
+  constexpr std::size_t kCommentWidth = 68;  // beside the labels of an answer
   std::vector<std::string> lines;
   for (std::size_t i = IsHeading(steps, 0) ? 1 : 0; i < steps.size(); ++i) {
     Step step = steps[i];
     if (step.place == StepPlace::Here()) step.place = {};
     for (const StepLine& line : Render({step})) {
-      const bool is_local_command = line.has_command && line.text == step.command.text();
-      lines.push_back(is_local_command ? line.text : "# " + line.text);
+      if (line.has_command && line.text == step.command.text()) {
+        lines.push_back(line.text);
+        continue;
+      }
+      for (const std::string& row : Wrapped(line.text, kCommentWidth)) lines.push_back("# " + row);
     }
   }
-  return fmt::format("{}", fmt::join(lines, "\n"));
+  return AsCommand(fmt::format("{}", fmt::join(lines, "\n")));
 }
 
 std::unexpected<Error> WithSteps(std::unexpected<Error> failure, Steps steps) {

@@ -26,10 +26,10 @@ Step ConfirmStep(Expectation expectation, std::string target = {},
                  std::vector<CommandOption> options = {});
 
 // Renders the steps for a hint, which has no line breaks.
-std::string InOneLine(const Steps& steps);
+Prose InOneLine(const Steps& steps);
 // Renders steps for this machine as a shell script, without the heading, and with other sentences
 // as comments. Steps without any command are rendered as usual.
-std::string AsScript(const Steps& steps);
+Prose AsScript(const Steps& steps);
 
 // Each sets a field of the error that Fail() returned.
 std::unexpected<Error> WithSteps(std::unexpected<Error> failure, Steps steps);

@@ -169,7 +169,7 @@ Result<std::string> ParseUuid(std::string_view text) {
                   is_partitions
                       ? "this is a partition UUID, not the UUID of the volume in the partition"
                       : "expected 8-4-4-4-12 hexadecimal digits"),
-      "get the UUID with cryptsetup luksUUID DEVICE");
+      "get the UUID with `cryptsetup luksUUID DEVICE`");
 }
 
 std::string SwapUuid(std::string uuid) {

@@ -235,11 +235,7 @@ Status PerformEdits(FileSystem& data, JournalFile& file, const EditList& edits, 
     if (names && step == LastDistinguishableStep(file.journal)) {
       RETURN_IF_ERROR(file.RecordStep(step, /*undoing=*/false));
     }
-    auto done = Perform(data, edits[i], builder);
-    if (!done) {
-      return Fail(done.error().Within(
-          fmt::format("edit {} of {} ({})", i + 1, edits.size(), Describe(edits[i]))));
-    }
+    RETURN_IF_ERROR(Perform(data, edits[i], builder));
     RETURN_IF_ERROR(unsynced.After(edits[i]));
     if (const auto* build = std::get_if<BuildDirectory>(&edits[i])) {
       RETURN_IF_ERROR(RecordBuilt(data, file, *build));
@@ -300,13 +296,12 @@ std::unexpected<Error> RollBack(FileSystem& data, JournalFile& file, const NewJo
   }
   if (restored) {
     return Fail(ErrorKind::kRolledBack, "apply-rolled-back",
-                fmt::format("apply: {}; all changes were rolled back", cause.message),
+                fmt::format("{}; all changes were rolled back", cause.message),
                 cause.hint.empty() ? "fix the cause and try again" : cause.hint);
   }
   return Fail(
       ErrorKind::kUnfinishedJournal, "rollback-failed",
-      fmt::format("apply: {}; the rollback also failed: {}", cause.message,
-                  restored.error().message),
+      fmt::format("{}; the rollback also failed: {}", cause.message, restored.error().message),
       fmt::format("keep the undo journal {}, and run undo when the disk works again", place.name));
 }
 

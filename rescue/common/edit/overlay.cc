@@ -378,8 +378,7 @@ Result<std::unique_ptr<FileView>> MakeOverlay(const FileView& base, const EditLi
       error.code = "plan-stale";
       error.hint = "the data directory no longer matches the plan; run plan again";
     }
-    return Fail(
-        error.Within(fmt::format("edit {} of {} ({})", i + 1, edits.size(), Describe(edits[i]))));
+    return Fail(std::move(error));
   }
   return overlay;
 }

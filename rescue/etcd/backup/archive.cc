@@ -39,7 +39,7 @@ std::unexpected<Error> Packed(std::string_view shown, std::string_view how,
   return Fail(
       ErrorKind::kUsage, "packed",
       fmt::format("restore from {}: the file is compressed or encrypted with {}", shown, how),
-      fmt::format("unpack the file, then restore from the result: {}", command));
+      "unpack the file, then restore from the result: " + AsCommand(command));
 }
 
 std::unexpected<Error> IsDataDirectory(std::string_view shown, const Prose& how) {
@@ -142,7 +142,8 @@ Result<OpenOptions> FindInZip(const ReadableFile& file, const std::string& name,
     if (!first || !StartsAsBackend(*first)) continue;
     if (IsOfMember(AsText(*called))) {
       return IsDataDirectory(
-          shown, unpack + "; then run etcd-rescue plan on the directory that contains member/");
+          shown, AsCommand(unpack) +
+                     "; then run `etcd-rescue plan` on the directory that contains member/");
     }
     return options;
   }
@@ -194,9 +195,9 @@ Result<OpenOptions> FindInTar(const ReadableFile& file, OpenOptions options,
     ASSIGN_OR_RETURN(const Bytes first, read(std::min<std::uint64_t>(size, kFirstBytes)));
     if (is_file && StartsAsBackend(first)) {
       if (IsOfMember(name)) {
-        return IsDataDirectory(
-            shown, fmt::format("tar -xf {}; then run etcd-rescue plan {}", ShellWord(shown),
-                               ShellWord(ParentPath(ParentPath(ParentPath(name))))));
+        return IsDataDirectory(shown, Offer("{}; then run: etcd-rescue plan {}",
+                                            AsCommand("tar -xf " + ShellWord(shown)),
+                                            ShellWord(ParentPath(ParentPath(ParentPath(name))))));
       }
       options.plain = {begin, size};
       options.limit = size;
@@ -263,8 +264,8 @@ Status RefuseDataDirectory(const FileView& files, const std::string& path, std::
     const std::string word = ShellWord(shown);
     return IsDataDirectory(shown, Offer("{}[; or, to restore without the writes that exist only in "
                                         "the WAL, use <--from> {}/{}]",
-                                        is_member ? "run etcd-rescue plan on the parent directory"
-                                                  : "run etcd-rescue plan " + word,
+                                        is_member ? "run `etcd-rescue plan` on the parent directory"
+                                                  : "run " + AsCommand("etcd-rescue plan " + word),
                                         word, backend));
   }
   return {};

@@ -137,7 +137,7 @@ TEST_CASE("WhatIsNotTakenIsNamedWithTheCommandThatUnpacksIt") {
       folder.Refusal("login.html").message.ends_with("this is a text file, not an etcd database"));
   CHECK(folder.Refusal("locked.zip").message.find("a password") != std::string::npos);
   CHECK(folder.Refusal("state.db").code == "not-etcd");
-  CHECK(folder.Refusal("member.tar.gz").hint.text().ends_with("then run etcd-rescue plan etcd"));
+  CHECK(folder.Refusal("member.tar.gz").hint.text().ends_with("then run: etcd-rescue plan etcd"));
   CHECK(folder.Refusal("empty.tar.gz").code == "no-backup");
   folder.Add("copy/member/snap/db", full);
   CHECK(folder.Refusal("copy").hint.text().starts_with("run etcd-rescue plan /b/copy"));

@@ -193,12 +193,13 @@ Status CarryLog(const FileView& both, const etcd::Findings& findings, const Sour
   restore.plan = std::move(member.plan);
   restore.carries_log = true;
   etcd::PromiseState(findings, restore.plan);
-  restore.plan.warnings.insert(
-      restore.plan.warnings.begin(),
-      fmt::format("this member's database is corrupt or missing, so it is replaced; the {} "
-                  "of this member's WAL {} replayed on top of the restored database",
-                  Plural(restore.plan.carried_entries, "# later entry", "# later entries"),
-                  Plural(restore.plan.carried_entries, "is", "are")));
+  std::string replaced = "this member's database is corrupt or missing, so it is replaced";
+  if (const std::uint64_t entries = restore.plan.carried_entries; entries > 0) {
+    replaced += fmt::format(
+        "; the {} of this member's WAL {} replayed on top of the restored database",
+        Plural(entries, "# later entry", "# later entries"), Plural(entries, "is", "are"));
+  }
+  restore.plan.warnings.insert(restore.plan.warnings.begin(), std::move(replaced));
   restore.options.bump_revision = restore.plan.revision_after - restore.plan.revision_before;
   restore.options.mark_compacted = restore.plan.lists_again && restore.options.bump() > 0;
   restore.options.name = restore.plan.survivor.name;

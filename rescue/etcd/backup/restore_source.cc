@@ -107,7 +107,7 @@ void NoteMember(const std::string& path, Source& source) {
   if (!latest || *latest <= taken || source.base_path == backend) return;
   source.notes.push_back(fmt::format(
       "the member/ directory next to the backup has newer data (revision {} plus its WAL); to keep "
-      "that data, recover from that directory instead: etcd-rescue plan {}",
+      "that data, run: etcd-rescue plan {}",
       *latest, ShellWord(source.label)));
 }
 

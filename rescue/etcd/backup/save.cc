@@ -49,7 +49,7 @@ Status RefuseTail(const SavedSnapshot& saved) {
                           saved.may_write == 0
                               ? "which write no keys"
                               : fmt::format("of which {} may write keys", saved.may_write)),
-              "recover the member with apply, start etcd and run etcdctl snapshot save; or omit "
+              "recover the member with apply, start etcd and run `etcdctl snapshot save`; or omit "
               "--with-tail to save a snapshot without these entries");
 }
 

@@ -94,13 +94,10 @@ Result<MetaSlot> ProbeSecond(const ReadableFile& file) {
 Status CheckBounds(const Meta& meta, const ReadableFile& file) {
   const std::uint64_t pages_in_file = file.size() / meta.page_size;
   if (meta.high_water_mark > pages_in_file) {
-    return Fail(
-        ErrorKind::kDataDamaged, "bolt-truncated",
-        fmt::format("bbolt file is truncated: meta page {} records {} of {} bytes, but the file "
-                    "has only {} ({} bytes)",
-                    meta.slot, Plural(meta.high_water_mark, "# page", "# pages"), meta.page_size,
-                    Plural(pages_in_file, "# page", "# pages"), file.size()),
-        "use a complete copy of the file, or restore from a backup");
+    return Fail(ErrorKind::kDataDamaged, "bolt-truncated",
+                fmt::format("the database file is truncated: it has only {} of its {}",
+                            pages_in_file, Plural(meta.high_water_mark, "# page", "# pages")),
+                "use a complete copy of the file, or restore from a backup");
   }
   const auto inside = [&](std::uint64_t page) { return page >= 2 && page < meta.high_water_mark; };
   if (!inside(meta.root_page)) {
@@ -184,7 +181,7 @@ Result<ChosenMeta> ChooseMeta(const ReadableFile& file, std::optional<int> force
   }
   if (file.size() < kMetaBytes) {
     return Fail(ErrorKind::kDataDamaged, "bolt-too-short",
-                fmt::format("bbolt file is too short for a meta page ({})",
+                fmt::format("the file is too short to be a database ({})",
                             Plural(file.size(), "# byte", "# bytes")),
                 "the file is empty or truncated; restore from a backup");
   }
@@ -192,9 +189,9 @@ Result<ChosenMeta> ChooseMeta(const ReadableFile& file, std::optional<int> force
   if (!metas[0] && !metas[1]) {
     return Fail(
         ErrorKind::kDataDamaged, "bolt-no-meta",
-        fmt::format("bbolt file: neither meta page is valid; {}; {}",
+        fmt::format("the database's header is corrupt: neither meta page is valid; {}; {}",
                     DescribeProblem(metas[0].error()), DescribeProblem(metas[1].error())),
-        "this is not a bbolt file, or its first pages were overwritten; restore from a backup");
+        "this is not an etcd database, or its first pages were overwritten; restore from a backup");
   }
   const auto index = static_cast<std::size_t>(forced_slot.value_or(NewestOf(metas)->slot));
   if (!metas[index]) {

@@ -449,6 +449,12 @@ Status VerifyBackend(const Findings& findings) {
 Result<BootVerdict> Verify(const Findings& findings) {
   RETURN_IF_ERROR(VerifyBackend(findings));
   BootVerdict verdict = SimulateNextStart(findings);
+  if (verdict.code == "other-voters") {
+    return Fail(ErrorKind::kVerificationFailed, verdict.code,
+                fmt::format("this member is one of {}, and not a single-member cluster",
+                            Plural(verdict.state.voters.size(), "# voter", "# voters")),
+                "verify checks the result of apply; for any other member, use `etcd-rescue check`");
+  }
   if (!verdict.leads_alone) {
     return VerificationFailed(verdict.code,
                               fmt::format("{} would not run as a single-member cluster: {}",

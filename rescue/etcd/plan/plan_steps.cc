@@ -198,11 +198,11 @@ void ExplainNoLoss(const Findings& findings, Plan& plan) {
         "the WAL ends with an incomplete record; if this disk lost synced data in a power cut, an "
         "unknown number of acknowledged writes are lost";
   } else if (IsDoubtful(findings)) {
-    plan.at_risk = fmt::format(
-        "up to {} may be lost if the WAL or the database file was replaced. A replacement cannot "
-        "be ruled out, because {}",
-        Plural(findings.tail.may_write, "# write", "# writes"), findings.history->reason);
-    lost = "nothing is lost if the WAL matches the database, but " + plan.at_risk;
+    plan.at_risk = "it could not be verified that this WAL belongs to this database";
+    if (findings.tail.may_write > 0)
+      plan.at_risk += fmt::format("; if it does not, up to {} may be lost",
+                                  Plural(findings.tail.may_write, "# write", "# writes"));
+    lost = "no loss is known, but " + plan.at_risk;
   } else {
     const auto others = OthersThatCouldGoOn(findings);
     const std::string names = others ? NamesOf(*others) : "other members";

@@ -91,22 +91,24 @@ class LookAhead {
 
  private:
   bool Has(Topic topic) const { return compat::Contains(ready_.concerns, topic, &Concern::topic); }
-  void Worry(Topic topic, std::string text, std::string mend = {}) {
+  void Worry(Topic topic, std::string text, Prose mend = {}) {
     ready_.concerns.push_back({topic, std::move(text), std::move(mend)});
   }
   void Worry(Topic topic, const Error& error) { Worry(topic, error.message, error.hint); }
   void Praise(std::string text) { ready_.fine.push_back(std::move(text)); }
 
-  std::string SaveStep() const {
+  Prose SaveStep() const {
     if (!seen_.commands.has_etcdctl) {
-      return fmt::format("save a snapshot: {} snapshot snapshot.db", seen_.commands.etcdctl);
+      return fmt::format("to save a snapshot, run: {} snapshot snapshot.db",
+                         seen_.commands.etcdctl);
     }
     // In a container, only the data directory outlives it.
     const node::Manifest* const manifest = target_.manifest();
     const std::string path =
         manifest != nullptr && !manifest->data_dir.empty() ? manifest->data_dir : target_.name;
-    return fmt::format("save a snapshot, and copy it to another machine: {} snapshot save {}",
-                       seen_.commands.etcdctl, ShellWord(path + "/snapshot.db"));
+    return "save a snapshot, and copy it to another machine: " +
+           AsCommand(fmt::format("{} snapshot save {}", seen_.commands.etcdctl,
+                                 ShellWord(path + "/snapshot.db")));
   }
 
   void LookAtVersion() {
@@ -131,7 +133,7 @@ class LookAhead {
     Worry(Topic::kCerts,
           fmt::format("the earliest certificate expiry is on {}, in {}", end,
                       Plural(left / kDay, "# day", "# days")),
-          TextOf(node::RenewStep(target_.places.host, faults)));
+          ProseOf(node::RenewStep(target_.places.host, faults)));
   }
 
   void LookAtQuota() {
@@ -157,7 +159,7 @@ class LookAhead {
     Worry(Topic::kRoom,
           fmt::format("only {} is free, but a restore from a backup needs {}", FormatSize(*free),
                       FormatSize(needed)),
-          fmt::format("du -xhd1 {} | sort -h", ShellWord(target_.name)));
+          AsCommand(fmt::format("du -xhd1 {} | sort -h", ShellWord(target_.name))));
   }
 
   const datadir::Target& target_;

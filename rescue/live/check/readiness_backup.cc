@@ -69,9 +69,9 @@ std::string FindNewerFailure(const FileView& files, const report::BackupListing&
   return {};
 }
 
-Status CheckOpenBackups(const session::OpenBackups& backups, ValueCheck& values,
-                        const std::string& save, Readiness& readiness) {
-  const auto concern = [&](std::string text, std::string fix) {
+Status CheckOpenBackups(const session::OpenBackups& backups, ValueCheck& values, const Prose& save,
+                        Readiness& readiness) {
+  const auto concern = [&](std::string text, Prose fix) {
     readiness.concerns.push_back({Topic::kBackup, std::move(text), std::move(fix)});
     return Status();
   };
@@ -122,7 +122,7 @@ std::int64_t BackupTime(std::int64_t named, std::int64_t modified, std::int64_t 
   return std::min(last, std::max(named, now));
 }
 
-void CheckBackup(const session::BackupOptions& options, ValueCheck& values, const std::string& save,
+void CheckBackup(const session::BackupOptions& options, ValueCheck& values, const Prose& save,
                  Readiness& readiness) {
   const auto check = [&]() -> Status {
     ASSIGN_OR_RETURN(auto backups, session::OpenBackups::Open(options, live::ThisNode()));

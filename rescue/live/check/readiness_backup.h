@@ -13,7 +13,7 @@ namespace rescue::check {
 std::int64_t BackupTime(std::int64_t named, std::int64_t modified, std::int64_t now);
 
 // Adds the backup's figures and concerns to `readiness`. `save` tells how to make a new backup.
-void CheckBackup(const session::BackupOptions& options, ValueCheck& values, const std::string& save,
+void CheckBackup(const session::BackupOptions& options, ValueCheck& values, const Prose& save,
                  Readiness& readiness);
 
 }  // namespace rescue::check

@@ -72,7 +72,7 @@ Concern ToConcern(const causes::Cause& cause) {
   const auto* const row =
       std::ranges::find(kTopicOfCause, cause.code, &std::pair<std::string_view, Topic>::first);
   Concern concern{row == std::end(kTopicOfCause) ? Topic::kCluster : row->second, cause.summary,
-                  TextOf(cause.steps), cause.code};
+                  ProseOf(cause.steps), cause.code};
   if (concern.topic == Topic::kQuota) concern.mend = AsScript(cause.steps);
   if (!cause.evidence.empty()) concern.text += " " + cause.evidence;
   return concern;
@@ -104,9 +104,13 @@ std::vector<report::AnswerLine> Answer(const Readiness& readiness) {
       lines.push_back({"", readiness.diagnosis.cluster});
     }
     if (is_diagnosed) report::SaySteps("", cause->note, lines);
-    for (const auto line : std::views::split(concern.mend, '\n')) {
-      lines.push_back({"", std::string(std::string_view(line)), true});
-    }
+    if (concern.mend.empty()) continue;
+    for (Prose& line : SplitLines(concern.mend))
+      lines.push_back(report::StepAnswer("", std::move(line)));
+  }
+  for (const causes::Cause& cause : readiness.diagnosis.causes) {
+    if (cause.code == "healthy" && !cause.Does(Action::kNothing))
+      report::SaySteps("note", cause.steps, lines);
   }
   if (!readiness.fine.empty()) {
     lines.push_back({"fine", fmt::format("{}", fmt::join(readiness.fine, ", "))});
@@ -114,7 +118,8 @@ std::vector<report::AnswerLine> Answer(const Readiness& readiness) {
   if (!readiness.checked.empty()) {
     lines.push_back({"checked", fmt::format("{}", fmt::join(readiness.checked, "; "))});
     // As in a diagnosis, what is wrong has priority over what was checked.
-    if (!concerns.empty() && report::ToText(lines).size() > kMaxAnswerLines) lines.pop_back();
+    if (!concerns.empty() && Format(report::LayOut(lines), {kTextColumns}).size() > kMaxAnswerLines)
+      lines.pop_back();
   }
   return lines;
 }
@@ -123,7 +128,7 @@ nlohmann::json ToJson(const Readiness& readiness) {
   nlohmann::json concerns = nlohmann::json::array();
   for (const Concern& concern : WorstFirst(readiness)) {
     concerns.push_back(
-        {{"topic", Name(concern.topic)}, {"text", concern.text}, {"mend", concern.mend}});
+        {{"topic", Name(concern.topic)}, {"text", concern.text}, {"mend", concern.mend.text()}});
     if (!concern.cause.empty()) concerns.back()["cause"] = concern.cause;
   }
   return {{"member", readiness.member},

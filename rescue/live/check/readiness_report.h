@@ -26,7 +26,7 @@ std::string_view Name(Topic topic);
 struct Concern {
   Topic topic = Topic::kData;
   std::string text;
-  std::string mend;  // commands, one in each line, or what to do
+  Prose mend;  // commands, one in each line, or what to do
   // The code of the diagnosed cause that this concern shows. Empty for a check that looks ahead.
   std::string_view cause = {};
 };

@@ -247,7 +247,7 @@ void ValueCheck::ReportDifference(const OwnSide& side, const RecordCopy& own,
   const bool can_be_typed = CanBeArgument(own.key) && CanBeArgument(saved.key);
   concerns.push_back({Topic::kData, std::move(text),
                       can_be_typed
-                          ? fmt::format("{}", fmt::join(steps, " && "))
+                          ? AsCommand(fmt::format("{}", fmt::join(steps, " && ")))
                           : "use a client other than etcdctl, because the key has a zero byte"});
 }
 
@@ -273,7 +273,8 @@ void ValueCheck::ReportUnreadable(const Unreadable& objects, bool is_backup,
           {Topic::kData,
            text + ". Put an intact version back, or delete the key with etcdctl. This lists the "
                   "versions:",
-           fmt::format("{} --prefix {} --older", DeletedCommand(options_.from), ShellWord(key))});
+           AsCommand(fmt::format("{} --prefix {} --older", DeletedCommand(options_.from),
+                                 ShellWord(key)))});
     }
   }
   for (const auto& [encryption, keys] : by_encryption_key) {

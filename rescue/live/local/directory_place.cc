@@ -64,11 +64,11 @@ bool ReadsWithoutLock(const Request& request, LocalEtcd::State state) {
 
 std::unexpected<Error> MustBeStopped(const datadir::Target& target, const LocalEtcd& local,
                                      std::string_view reason) {
-  const std::string stop = node::StopCommand(target.places.host).InProse();
+  const Prose stop = node::StopCommand(target.places.host).InProse();
   return Fail(
       ErrorKind::kRefused, "etcd-runs",
       fmt::format("cannot change the data while {} is running: {}", local.process().name(), reason),
-      fmt::format("stop etcd first{}{}", stop.empty() ? "" : ": ", stop));
+      Offer("stop etcd first{}{}", stop.empty() ? "" : ": ", stop));
 }
 
 // Holds back the end of each stage, because the attempt may have to be repeated.

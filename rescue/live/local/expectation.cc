@@ -17,9 +17,9 @@ namespace {
 
 constexpr std::chrono::milliseconds kBetweenLooks{500};
 
-std::unexpected<Error> NotAsExpected(std::string message, std::string_view cure) {
+std::unexpected<Error> NotAsExpected(std::string message, const Prose& cure) {
   return Fail(ErrorKind::kOther, "not-as-expected", std::move(message),
-              fmt::format("do not go on with the next step: {}, and run this command again", cure));
+              Offer("do not go on with the next step: {}, and run this command again", cure));
 }
 
 // Returns why a supervisor is going to start etcd, or an empty string.
@@ -41,10 +41,10 @@ Status CheckStopped(const datadir::Target& target) {
   const causes::Process process = FindProcess(target).observed;
   const std::string reason = process.is_running ? "it is running" : FindPendingStart(target);
   if (reason.empty()) return {};
-  const std::string stop = node::StopCommand(target.places.host).InProse();
+  const Prose stop = node::StopCommand(target.places.host).InProse();
   return NotAsExpected(
       fmt::format("etcd is not stopped on {}: {}", Printable(target.name, 400), reason),
-      stop.empty() ? "stop etcd" : fmt::format("stop etcd (usually: {})", stop));
+      stop.empty() ? "stop etcd" : Offer("stop etcd (usually: {})", stop));
 }
 
 Status CheckDirectory(Expectation expectation, const std::string& directory, bool is_named) {

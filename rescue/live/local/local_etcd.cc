@@ -28,13 +28,13 @@ bool LeadsTo(pid_t process, const std::string& path, const RealFileSystem& direc
 }
 
 std::unexpected<Error> EtcdInTheWay(const datadir::Target& target, std::string_view reason) {
-  const std::string stop = node::StopCommand(target.places.host).InProse();
+  const Prose stop = node::StopCommand(target.places.host).InProse();
   return Fail(ErrorKind::kRefused, "in-use",
               fmt::format("cannot lock the data directory: {}", reason),
-              fmt::format("run `{}` to see the state of the cluster. If quorum is "
-                          "lost for good, stop etcd on this node{}{}, then run this command again",
-                          RescueCommand("next", target.argument, target.options).text(),
-                          stop.empty() ? "" : ": ", stop));
+              Offer("run `{}` to see the state of the cluster. If quorum is "
+                    "lost for good, stop etcd on this node{}{}, then run this command again",
+                    RescueCommand("next", target.argument, target.options).text(),
+                    stop.empty() ? "" : ": ", stop));
 }
 
 std::unexpected<Error> NotThisMember(const host::Process& holder) {
@@ -250,9 +250,9 @@ Status LocalEtcd::CheckIsolated() {
 Status LocalEtcd::Kill(const host::Process& process) const {
   if (Status sent = process.Kill(); !sent) {
     Error error = std::move(sent).error();
-    const std::string stop = node::StopCommand(target_.places.host).InProse();
-    error.hint += fmt::format("{}stop etcd yourself{}{}", error.hint.empty() ? "" : ", or ",
-                              stop.empty() ? "" : ": ", stop);
+    const Prose stop = node::StopCommand(target_.places.host).InProse();
+    error.hint += Offer("{}stop etcd yourself{}{}", error.hint.empty() ? "" : ", or ",
+                        stop.empty() ? "" : ": ", stop);
     return Fail(std::move(error));
   }
   if (process.WaitForExit(kToExit)) return {};

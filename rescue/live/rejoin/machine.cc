@@ -30,12 +30,13 @@ Result<std::string> FindDirectory() {
                             search.in_use().empty() ? "data that no known etcd uses"
                                                     : "several data directories",
                             fmt::join(search.with_data(), ", ")),
-                "specify one of the data directories: etcd-rescue rejoin DIR");
+                "specify one of the data directories: `etcd-rescue rejoin DIR`");
   }
   if (std::string missing = search.MissingDirectory(); !missing.empty()) return missing;
-  return Fail(ErrorKind::kUsage, "no-target", "rejoin: no etcd is configured on this machine",
-              "specify etcd's --data-dir: etcd-rescue rejoin DIR. For a new machine, `etcd-rescue "
-              "next` on a running member prints the steps");
+  return Fail(
+      ErrorKind::kUsage, "no-target", "rejoin: no etcd is configured on this machine",
+      "specify etcd's --data-dir: `etcd-rescue rejoin DIR`. For a new machine, `etcd-rescue "
+      "next` on a running member prints the steps");
 }
 
 Result<datadir::Target> OpenTarget(const Request& request) {

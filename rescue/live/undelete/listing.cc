@@ -24,15 +24,15 @@ bool CanRestoreFromCopy(const Missing& missing, bool older) {
 
 }  // namespace
 
-void ListCommands(report::TextLines& lines, const char* label, report::TextLines commands,
-                  bool verbose) {
-  if (const std::size_t count = commands.size(); count > kMaxListedCommands && !verbose) {
-    commands.resize(kMaxListedCommands);
-    commands.push_back(
-        fmt::format("and {} (use -v to list all)",
-                    Plural(count - kMaxListedCommands, "# more command", "# more commands")));
-  }
-  report::List(lines, label, commands);
+void ListCommands(report::TextLines& lines, const char* label,
+                  std::span<const std::string> commands, bool verbose) {
+  const std::size_t shown =
+      verbose ? commands.size() : std::min(commands.size(), kMaxListedCommands);
+  for (const std::string& command : commands.first(shown))
+    report::Add(lines, {std::exchange(label, ""), command, true});
+  if (shown == commands.size()) return;
+  report::Row(lines, "", "and {} (use -v to list all)",
+              Plural(commands.size() - shown, "# more command", "# more commands"));
 }
 
 report::TextLines ListObjects(const RestorePlan& plan, bool offers, const ListingOptions& options) {
@@ -40,9 +40,12 @@ report::TextLines ListObjects(const RestorePlan& plan, bool offers, const Listin
   const bool is_from_copy = CanRestoreFromCopy(plan.missing, options.older);
   if (offers && (plan.creatable > 0 || is_from_copy)) {
     report::Gap(lines);
-    report::Row(lines, "bring back", "{} {}{} | kubectl create -f -", options.command,
-                is_from_copy ? "--all" : fmt::format("--incident {}", plan.incident),
-                options.older ? " --older" : "");
+    report::Add(lines,
+                {"bring back",
+                 fmt::format("{} {}{} | kubectl create -f -", options.command,
+                             is_from_copy ? "--all" : fmt::format("--incident {}", plan.incident),
+                             options.older ? " --older" : ""),
+                 true});
     if (!plan.waiting.empty()) {
       report::Row(lines, "", "then run the same command again to restore {} {} CRD or owner first",
                   Plural(plan.waiting.size(), "# object that needs", "# objects that need"),
@@ -61,10 +64,12 @@ report::TextLines ListKeys(const Missing& missing, bool offers, const ListingOpt
   const std::string command = options.command + " --prefix " + ShellWord(missing.scope.prefix);
   if (has_copy ? CanRestoreFromCopy(missing, options.older) : !missing.objects.empty()) {
     report::Gap(lines);
-    report::Row(lines, "bring back", "{}{} --to DIR", command, options.older ? " --older" : "");
+    report::Add(lines,
+                {"bring back",
+                 fmt::format("{}{} --to DIR", command, options.older ? " --older" : ""), true});
   }
   if (has_copy && !missing.recreated.empty()) {
-    report::Row(lines, "overwrite", "{} --older --to DIR", command);
+    report::Add(lines, {"overwrite", fmt::format("{} --older --to DIR", command), true});
   }
   return lines;
 }

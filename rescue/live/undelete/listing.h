@@ -17,7 +17,7 @@ report::TextLines ListObjects(const RestorePlan& plan, bool offers, const Listin
 report::TextLines ListKeys(const Missing& missing, bool offers, const ListingOptions& options);
 
 // Adds the first few commands, or all of them if `verbose` is set.
-void ListCommands(report::TextLines& lines, const char* label, report::TextLines commands,
-                  bool verbose);
+void ListCommands(report::TextLines& lines, const char* label,
+                  std::span<const std::string> commands, bool verbose);
 
 }  // namespace rescue::undelete

@@ -69,17 +69,18 @@ std::string DescribeGroup(std::span<const MissingObject* const> members) {
   const bool is_from_copy = members.front()->is_from_copy;
   const std::string last = is_from_copy ? "only in the copy" : "in their latest version";
   if (count(ObjectState::kLast) == std::ssize(members)) return text + "all " + last;
-  text += fmt::format("{} {}", count(ObjectState::kLast), last);
-  const std::pair<ObjectState, const char*> others[] = {
+  std::vector<std::string> parts;
+  const std::pair<ObjectState, const char*> states[] = {
+      {ObjectState::kLast, last.c_str()},
       {ObjectState::kOlder, is_from_copy
                                 ? "deleted in this cluster (add --older to restore them)"
                                 : "found only in an older version (add --older to restore them)"},
       {ObjectState::kAbsent, "not found (add --from to search an earlier snapshot)"},
       {ObjectState::kClosed, "unreadable (-v shows why)"}};
-  for (const auto& [state, words] : others) {
-    if (count(state) > 0) text += fmt::format("; {} {}", count(state), words);
+  for (const auto& [state, words] : states) {
+    if (count(state) > 0) parts.push_back(fmt::format("{} {}", count(state), words));
   }
-  return text;
+  return fmt::format("{}{}", text, fmt::join(parts, "; "));
 }
 
 // Returns the title of the row that an object may share with others of its incident.
@@ -134,12 +135,12 @@ void AddRows(report::TextLines& lines, const Missing& missing, bool verbose) {
     label_width = std::max(label_width, label(row).size());
   }
   for (const Row& row : rows) {
-    lines.push_back(fmt::format("{:<{}}  {:<{}}  {}", label(row), label_width,
-                                Printable(row.title, 400), title_width, row.state));
+    lines.emplace_back(fmt::format("{:<{}}  {:<{}}  ", label(row), label_width,
+                                   Printable(row.title, 400), title_width),
+                       row.state);
     if (!verbose) continue;
     for (const MissingObject* const member : row.members) {
-      lines.push_back(
-          fmt::format("{:<{}}    {}: {}", "", label_width, member->Title(), Describe(*member)));
+      lines.emplace_back("    ", fmt::format("{}: {}", member->Title(), Describe(*member)));
     }
   }
   if (count > rows.size())
@@ -153,7 +154,7 @@ void AddLeftOut(report::TextLines& lines, const Missing& missing, bool verbose) 
     by_code[it.omission->code].first = it.omission;
     by_code[it.omission->code].second.push_back(it.title);
   }
-  report::TextLines items;
+  std::vector<std::string> items;
   for (const auto& [code, group] : by_code) {
     const auto& [omission, titles] = group;
     const bool can_be_named = omission->unless != kubernetes::Omission::Unless::kNever;
@@ -262,8 +263,8 @@ void FinishListing(Missing& missing, const LostValues& values, std::string_view 
   }
   if (missing.scope.coverage.is_wal_corrupt) {
     missing.gaps.emplace_back(
-        "the WAL is corrupt, so deletions after the corrupt record are unknown: see etcd-rescue "
-        "check");
+        "the WAL is corrupt, so deletions after the corrupt record are unknown: see `etcd-rescue "
+        "check`");
   }
   if (missing.scope.other_deletions > 0 && !missing.scope.is_selection) {
     missing.notes.push_back(fmt::format(

@@ -14,11 +14,9 @@ TEST_CASE("WhatCannotBeReadIsNotCalledEncrypted") {
   object.problem = "it is neither protobuf nor JSON";
   Missing missing;
   missing.objects = {object, object};
-  CHECK(
-      ToText(missing, /*verbose=*/false) ==
-      report::TextLines{
-          "-  namespace shop  2 objects, 0 in their latest version; 2 unreadable (-v shows why)"});
-  CHECK(ToText(missing, /*verbose=*/true).at(1).ends_with(object.problem));
+  CHECK(Format(ToText(missing, /*verbose=*/false)) ==
+        std::vector<std::string>{"-  namespace shop  2 objects, 2 unreadable (-v shows why)"});
+  CHECK(Format(ToText(missing, /*verbose=*/true)).at(1).ends_with(object.problem));
 }
 
 }  // namespace

@@ -304,8 +304,9 @@ void Planner::AddFollowUps(const DeletedObject& object, const json& value) {
     if (const std::string_view warning = kubernetes::WarningFor(value); !warning.empty())
       Note(std::string(warning));
     if (object.had_other_content) {
-      Note(fmt::format("{} was deleted more than once, with different content; compare with: {}",
-                       object.row.Title(), versions));
+      Note(fmt::format(
+          "{} was deleted more than once, with different content; to compare them, run: {}",
+          object.row.Title(), versions));
     }
     if (kubernetes::IsUninstalledRelease(value)) {
       Note(

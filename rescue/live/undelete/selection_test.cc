@@ -62,7 +62,7 @@ TEST_CASE("FiftyBindingsAreOneRowAndOneCommand") {
     if (i % 10 == 0) cluster.Wait(4);
   }
   const RestorePlan plan = cluster.Plan();
-  CHECK(ToText(plan.missing, /*verbose=*/false).at(0).contains("50 objects"));
+  CHECK(Format(ToText(plan.missing, /*verbose=*/false)).at(0).contains("50 objects"));
   CHECK(cluster.Plan({.incidents = {plan.incident}}).documents.size() == 50);
 }
 

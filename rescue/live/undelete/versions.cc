@@ -331,10 +331,11 @@ report::TextLines ToText(std::span<const VersionList> lists, std::string_view co
                                       : is_snapshot                ? "the newest in this snapshot"
                                       : list.exists                ? "current"
                                                                    : "deleted";
-      lines.push_back(fmt::format("  {:>{}}  {:<16}  {}{}{}", version.id, width,
-                                  ShortTime(version.written), version.is_newest ? newest : "",
-                                  version.is_newest && !version.description.empty() ? ", " : "",
-                                  version.description));
+      lines.emplace_back(
+          fmt::format("  {:>{}}  {:<16}  ", version.id, width, ShortTime(version.written)),
+          fmt::format("{}{}{}", version.is_newest ? newest : "",
+                      version.is_newest && !version.description.empty() ? ", " : "",
+                      version.description));
     }
     if (shown < list.versions.size())
       lines.push_back(fmt::format("  and {} more: -v lists them", list.versions.size() - shown));
@@ -345,8 +346,8 @@ report::TextLines ToText(std::span<const VersionList> lists, std::string_view co
     if (offered == list.versions.end()) {
       lines.emplace_back("No earlier version was found. Add --from to search a snapshot too.");
     } else {
-      report::Row(lines, "bring back", "{}",
-                  RestoreCommand(list, command, *offered, is_snapshot, etcdctl));
+      report::Add(lines, {"bring back",
+                          RestoreCommand(list, command, *offered, is_snapshot, etcdctl), true});
     }
   }
   return lines;

@@ -4,6 +4,7 @@
 #include <linux/ioprio.h>
 #include <poll.h>
 #include <sched.h>
+#include <sys/ioctl.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
@@ -11,6 +12,7 @@
 
 #include <csignal>
 #include <exception>
+#include <filesystem>
 #include <system_error>
 
 #include "rescue/common/base/exception.h"
@@ -28,6 +30,18 @@ namespace {
 // A terminal that somebody has stopped (Ctrl-S, a line without reader) may hold up a rescue so
 // long.
 constexpr int kPatienceMilliseconds = 1000;
+
+std::string program_path;  // empty if the program's name starts it
+
+// Whether a shell would start this file for the program's name.
+bool IsFoundInPath(const std::string& program) {
+  for (const auto directory : std::views::split(std::string_view(std::getenv("PATH") ?: ""), ':')) {
+    const std::string file = fmt::format("{}/etcd-rescue", std::string_view(directory));
+    std::error_code error;
+    if (::access(file.c_str(), X_OK) == 0) return std::filesystem::equivalent(file, program, error);
+  }
+  return false;
+}
 
 bool Waits(int fd) {
   pollfd ready{fd, POLLOUT, 0};
@@ -51,9 +65,9 @@ int WriteAll(int fd, std::string_view text) {
 void PrintErrorWithAdvice(const Error& error,
                           const std::function<std::vector<report::AnswerLine>()>& advise,
                           Console& talk) {
-  const std::vector<std::string> text = report::ToText(error);
+  const report::TextLines text = report::ToText(error);
   // Finding the advice can take as long as planning.
-  talk.Line(text.front());
+  talk.Lines({text.front()});
   std::vector<report::AnswerLine> advice = advise();
   const bool is_diagnosed = std::erase_if(advice, [&](const report::AnswerLine& line) {
                               return line.label == "evidence" && line.text.text() == error.message;
@@ -61,12 +75,16 @@ void PrintErrorWithAdvice(const Error& error,
   const bool has_next = compat::Contains(advice, "next", &report::AnswerLine::label);
   const bool next_changes_user = has_next && is_diagnosed && error.code == "permission";
   if (!error.hint.empty() && !next_changes_user) {
-    talk.Line(has_next ? "  hint: " + error.hint.text() : text.back());
+    talk.Lines({has_next ? report::TextLine("  hint: ", error.hint) : text.back()});
   }
-  talk.Lines(report::ToText(advice));
+  talk.Answer(advice);
 }
 
 }  // namespace
+
+void SetProgramPath(std::string path) {
+  program_path = path == "etcd-rescue" || IsFoundInPath(path) ? "" : std::move(path);
+}
 
 void Console::Add(const std::string& device) {
   UniqueFd fd(::open(device.c_str(), O_WRONLY | O_NOCTTY | O_NONBLOCK | O_CLOEXEC));
@@ -80,15 +98,8 @@ void Console::Raw(std::string_view text) {
   if (error != 0 && error != EPIPE) lost_ = error;
 }
 
-void Console::Line(std::string_view text) {
-  std::vector<std::string> lines;
-  for (const auto line : std::views::split(text, '\n'))
-    lines.push_back(Escaped(std::string_view(line)));
-  Document(fmt::to_string(fmt::join(lines, "\n")));
-}
-
-void Console::Answer(const std::vector<report::AnswerLine>& answer) {
-  for (const std::string& line : report::ToText(answer, emphasis())) Document(line);
+void Console::Line(const Prose& text) {
+  for (Prose& line : SplitLines(text)) Lines({std::move(line)});
 }
 
 void Console::Document(std::string_view text) {
@@ -97,19 +108,25 @@ void Console::Document(std::string_view text) {
   for (const auto& fd : further_) (void)WriteAll(fd.get(), line);
 }
 
-void Console::Lines(const std::vector<std::string>& lines, std::string_view indent) {
-  for (const auto& line : lines) Line(line.empty() ? line : std::string(indent) + line);
+void Console::Lines(const report::TextLines& lines) {
+  for (const std::string& row : report::Format(lines, medium())) Document(row);
 }
 
 bool Console::is_watched() const { return !further_.empty() || ::isatty(primary_) == 1; }
 
-report::Emphasis Console::emphasis() const {
+report::Medium Console::medium() const {
+  report::Medium medium;
+  // Scripts start the program by its full path, and look for its name in what they capture.
+  if (!program_path.empty() && (is_watched() || !program_path.starts_with('/')))
+    medium.program = ShellWord(program_path);
+  if (!is_watched()) return medium;
+  winsize size{};
+  (void)::ioctl(primary_, TIOCGWINSZ, &size);
+  medium.columns = size.ws_col == 0 ? kTextColumns : size.ws_col;
   const auto set = [](const char* name) { return std::string_view(std::getenv(name) ?: ""); };
-  if (!further_.empty() || ::isatty(primary_) != 1 || set("TERM").empty() ||
-      set("TERM") == "dumb") {
-    return report::Emphasis::kNone;
-  }
-  return set("NO_COLOR").empty() ? report::Emphasis::kColour : report::Emphasis::kWeight;
+  if (has_devices() || set("TERM").empty() || set("TERM") == "dumb") return medium;
+  medium.emphasis = set("NO_COLOR").empty() ? report::Emphasis::kColour : report::Emphasis::kWeight;
+  return medium;
 }
 
 void Console::Drain() {
@@ -137,9 +154,11 @@ void StageLines::Ended(const session::StageTime& stage) {
   Tell(session::StageEnded{stage});
   if (stage.stage == session::Stage::kApply) HearSignals(stage.stage);
   if (brief_) return;
-  console_.Line(fmt::format("{:<9} {:<6} {:>7.2f} s  {}", report::Name(stage.stage),
-                            stage.ok ? "ok" : "FAILED",
-                            std::chrono::duration<double>(stage.took).count(), stage.text));
+  std::string label =
+      fmt::format("{:<9} {:<6} {:>7.2f} s  ", report::Name(stage.stage), stage.ok ? "ok" : "FAILED",
+                  std::chrono::duration<double>(stage.took).count());
+  if (console_.has_devices()) return console_.Document(label + Escaped(stage.text));
+  console_.Lines({report::TextLine(std::move(label), stage.text)});
 }
 
 void StageLines::Progress(session::Stage stage, std::uint64_t done, std::uint64_t total) {
@@ -200,7 +219,7 @@ int Finish(const Status& status, bool has_written, const std::function<void(Cons
       talk.Line("warning: " + lost);
     }
   }
-  talk.Lines(SwapWarnings());
+  for (const std::string& warning : SwapWarnings()) talk.Line(warning);
   if (!status && advise) {
     PrintErrorWithAdvice(status.error(), advise, talk);
   } else if (!end) {

@@ -8,6 +8,9 @@
 
 namespace rescue::cli {
 
+// Lets printed commands start the program by this path (argv[0]), unless PATH leads to it.
+void SetProgramPath(std::string path);
+
 class Console {
  public:
   // Writes to this open descriptor, which stays the caller's.
@@ -15,22 +18,23 @@ class Console {
   // A further terminal; one that does not exist is left out silently: an appliance has a serial
   // line or a screen or both.
   void Add(const std::string& device);
-  // Control characters other than line breaks are escaped, wherever the text came from.
-  void Line(std::string_view text);
-  // With as much emphasis as the terminal shows.
-  void Answer(const std::vector<report::AnswerLine>& answer);
-  // JSON or YAML, which have their own escapes.
+  // These three go through report::Format. Only Line() keeps line breaks.
+  void Line(const Prose& text);
+  void Lines(const report::TextLines& lines);
+  void Answer(const std::vector<report::AnswerLine>& answer) { Lines(report::LayOut(answer)); }
+  // JSON, YAML or formatted text, which have their own escapes.
   void Document(std::string_view text);
   // As it is, to the descriptor alone.
   void Raw(std::string_view text);
-  void Lines(const std::vector<std::string>& lines, std::string_view indent = "");
+
   // Why some of it did not reach the descriptor: an errno, or 0. A reader that has gone away had
   // enough.
   int lost() const { return lost_; }
   // Somebody may be watching; a program or a file reads a pipe later.
   bool is_watched() const;
-  // What it shows beside letters: nothing in a file or a pipe, no colours when NO_COLOR is set.
-  report::Emphasis emphasis() const;
+  // It writes to the consoles of a job, whose log scripts read.
+  bool has_devices() const { return !further_.empty(); }
+  report::Medium medium() const;
   // Waits until serial lines have sent what was written: a power-off would cut it off.
   void Drain();
 

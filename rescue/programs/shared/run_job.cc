@@ -136,7 +136,7 @@ int RunJobFile(const JobOptions& options) {
     if (at_end == host::AtEnd::kWait) {
       // The process stays, so the key that decrypts a recorded secret must go.
       (void)secret::RenewOneTimeKey();
-      RepeatResult(options.service.consoles, ResultLines(end));
+      RepeatResult(options.service.consoles, ResultLines(console, end));
     }
   }
   return end.exit_code();

@@ -3,6 +3,16 @@
 #include "rescue/programs/shared/seal.h"
 
 namespace rescue::cli {
+namespace {
+
+report::TextLines Indented(report::TextLines lines) {
+  for (report::TextLine& line : lines) {
+    if (!line.text.empty()) line.label.insert(0, "  ");
+  }
+  return lines;
+}
+
+}  // namespace
 
 unattended::JobHooks MakeJobHooks(const ServiceOptions& options, secret::SecretSources sources) {
   unattended::JobHooks hooks;
@@ -18,24 +28,24 @@ unattended::JobHooks MakeJobHooks(const ServiceOptions& options, secret::SecretS
   return hooks;
 }
 
-std::vector<std::string> ResultLines(const unattended::JobEnd& end) {
+std::vector<std::string> ResultLines(const Console& console, const unattended::JobEnd& end) {
+  report::TextLines summary = unattended::SummaryLines(end);
+  std::ranges::copy(SwapWarnings(), std::back_inserter(summary));
   std::vector<std::string> lines = end.blob_lines;
-  for (const auto& part : {unattended::SummaryLines(end), SwapWarnings()}) {
-    for (const std::string& line : part) lines.push_back(line.empty() ? line : "  " + line);
-  }
+  std::ranges::move(report::Format(Indented(summary), console.medium()), std::back_inserter(lines));
   lines.emplace_back();
   // The last line, always: automation waits for it.
-  lines.push_back(fmt::format("RESULT exit={} {}", end.exit_code(), end.text));
+  lines.push_back(fmt::format("RESULT exit={} {}", end.exit_code(), Escaped(end.text)));
   return lines;
 }
 
 void ShowEnd(Console& console, const unattended::JobEnd& end, bool report) {
   console.Line("");
   if (const auto details = unattended::DetailLines(end); report && !details.empty()) {
-    console.Lines(details, "  ");
+    console.Lines(Indented(details));
     console.Line("");
   }
-  console.Lines(ResultLines(end));
+  for (const std::string& line : ResultLines(console, end)) console.Document(line);
 }
 
 }  // namespace rescue::cli

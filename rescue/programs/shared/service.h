@@ -18,7 +18,7 @@ struct ServiceOptions {
 unattended::JobHooks MakeJobHooks(const ServiceOptions& options, secret::SecretSources sources);
 
 // The summary of a job. The last line is "RESULT exit=<code> <text>".
-std::vector<std::string> ResultLines(const unattended::JobEnd& end);
+std::vector<std::string> ResultLines(const Console& console, const unattended::JobEnd& end);
 // Shows the end of a job: the detailed report if `report` is set, and then ResultLines.
 void ShowEnd(Console& console, const unattended::JobEnd& end, bool report);
 

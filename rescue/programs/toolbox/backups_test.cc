@@ -41,7 +41,7 @@ TEST_CASE("AStoreIsListedWithWhatItHoldsAndWhereItLeads") {
   CHECK(backups["store"]["chain"]["deltas"].size() == 2);
   const auto text = RunProgram({"backups", "--from", folder.path().string()}).output;
   CHECK(text.find("revision 61") != std::string::npos);
-  CHECK(text.find("intact, contains revision 22") != std::string::npos);
+  CHECK(text.find("intact, revision 22") != std::string::npos);
 }
 
 TEST_CASE("WhereAWholeDataDirectoryWasSavedWithTheSnapshotItIsTheSurvivor") {

@@ -73,7 +73,8 @@ struct CheckCommand {
 
   int Run(const Typed& typed) const {
     if (print_unit) {
-      return Finish({}, /*has_written=*/false, [&](Console& out) { out.Line(CheckUnits(typed)); });
+      return Finish({}, /*has_written=*/false,
+                    [&](Console& out) { out.Line(AsCommand(CheckUnits(typed))); });
     }
     std::optional<CheckTextfile> file;
     if (!textfile.empty()) file.emplace(textfile, check::FailureMetrics(std::time(nullptr)));

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <iostream>
+#include <sstream>
 
 #include "rescue/common/base/exception.h"
 #include "rescue/common/base/json.h"
@@ -23,14 +24,14 @@ constexpr const char* kFooter = R"(
 Run `etcd-rescue help COMMAND` for a command's options and examples.
 
 Exit codes:
-   0 success, or nothing to do
+   0 success, or already repaired
    1 diagnose or check found a problem, or an error that has no other code
    2 usage error
    3 disk not found or ambiguous
    4 cannot unlock the disk
    5 LUKS header or volume rejected
    6 data too corrupt for the chosen strategy
-   7 refused: in use, no space, not confirmed
+   7 refused: in use (also by a healthy cluster), no space, not confirmed
    8 apply failed and was rolled back
    9 unfinished undo journal found
   10 verification failed after apply)";
@@ -145,8 +146,10 @@ class Help final : public CLI::Formatter {
                         std::size_t column) const {
     std::string line = fmt::format("  {:<{}}", name, column - 2);
     std::string lines;
-    if (line.size() > column || line.back() != ' ')
-      lines = std::exchange(line, std::string(column, ' ')) + "\n";
+    if (name.size() + (all_ ? 4 : 3) > column) {
+      lines = "  " + name + "\n";
+      line.assign(column, ' ');
+    }
     const std::size_t width = 80 - column;
     for (const auto& part : Wrapped(all_ ? text : FirstWords(text, width), width)) {
       lines += std::exchange(line, std::string(column, ' ')) + part + "\n";
@@ -156,6 +159,27 @@ class Help final : public CLI::Formatter {
 
   bool all_;
 };
+
+// The indented lines of a help text are examples, or have a description after a gap.
+report::TextLines HelpLines(std::string_view help) {
+  report::TextLines lines;
+  for (const Prose& line : SplitLines(Trimmed(help))) {
+    const std::string& text = line.text();
+    const std::size_t gap = std::min(text.find("  ", 3), text.size());
+    const std::size_t fixed = text.starts_with(' ') ? gap : 0;
+    lines.emplace_back(AsCommand(text.substr(0, fixed)) + text.substr(fixed)).wraps_in_files = true;
+  }
+  return lines;
+}
+
+// Joins the sentences below a command's examples into one paragraph, which is wrapped later.
+std::string FooterOf(const Command& command) {
+  std::string footer = std::string("\nExamples:") + command.examples;
+  const std::size_t paragraph = footer.find('\n', footer.rfind("\n  ") + 1);
+  if (paragraph != std::string::npos)
+    std::ranges::replace(std::span(footer).subspan(paragraph + 1), '\n', ' ');
+  return footer;
+}
 
 // The table as CLI11 has it; `chosen` is set by a parse. `all`: options for experts are shown, too.
 void Declare(CLI::App& app, bool all, std::function<int(const Typed&)>& chosen) {
@@ -186,7 +210,7 @@ void Declare(CLI::App& app, bool all, std::function<int(const Typed&)>& chosen) 
       }
       CLI::App* const added = parent->add_subcommand(name, command.help);
       if (parent == &app) added->group(group);
-      if (*command.examples != '\0') added->footer(std::string("\nExamples:") + command.examples);
+      if (*command.examples != '\0') added->footer(FooterOf(command));
       added->callback([&chosen, run = command.declare(*added)] { chosen = run; });
       if (!all) continue;
       for (CLI::Option* const option : added->get_options()) {
@@ -243,11 +267,12 @@ int RejectUsage(const UsageError& error, const std::vector<std::string>& typed) 
 int Main(int argc, const char* const* argv, std::string_view commit) {
   GuardProcess();
   SetPathGuard(host::MayTouch);
+  SetProgramPath(argv[0]);
   std::vector<std::string> typed = ReadWords(argc, argv);
   const bool all = compat::Contains(typed, "--help-all");
   std::ranges::replace(typed, "--help-all", "--help");
   if (typed.empty()) {
-    Console(STDERR_FILENO).Line(Overview());
+    Console(STDERR_FILENO).Lines(HelpLines(Overview()));
     return static_cast<int>(ErrorKind::kUsage);
   }
   CLI::App app{"Finds out why etcd is down, and repairs it.", "etcd-rescue"};
@@ -265,8 +290,12 @@ int Main(int argc, const char* const* argv, std::string_view commit) {
     app.parse(std::vector<std::string>(typed.rbegin(), typed.rend()));
   } catch (const CLI::ParseError& error) {
     if (error.get_exit_code() != 0) return RejectUsage(ExplainParseError(app, typed, error), typed);
-    app.exit(error);  // prints the help or the version
-    return std::cout.flush() ? 0 : static_cast<int>(ErrorKind::kOther);
+    std::ostringstream help;  // or the version
+    app.exit(error, help);
+    // run --schema has printed its own output.
+    if (help.view().empty()) return std::cout.flush() ? 0 : static_cast<int>(ErrorKind::kOther);
+    return Finish({}, /*has_written=*/false,
+                  [&](Console& out) { out.Lines(HelpLines(help.str())); });
   }
   const auto fail = [&](const Status& status) {
     return Finish(status, /*has_written=*/false, [&](Console& out) {

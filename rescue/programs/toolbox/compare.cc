@@ -151,7 +151,7 @@ void ShowPlan(causes::ClusterPlan plan, const etcd::Comparison& comparison, cons
         {plan.needs_choice ? "next" : std::exchange(label, ""), others[i].command.text(), true});
   }
   found.explains_failure = true;
-  std::ranges::move(report::ToText(answer), std::back_inserter(found.lines));
+  std::ranges::move(report::LayOut(answer), std::back_inserter(found.lines));
 }
 
 std::string PlanCommandFor(const etcd::Comparison& comparison, std::size_t best,
@@ -177,7 +177,7 @@ void ShowChoices(const etcd::Comparison& comparison, std::vector<etcd::Choice> c
     report::SayChoice(comparison, choice, answer);
     answer.push_back({"", commands[choice.kept], true});
   }
-  found.lines = report::ToText(answer);
+  found.lines = report::LayOut(answer);
   found.explains_failure = true;
 }
 
@@ -211,9 +211,10 @@ void AskForHashes(std::uint64_t revision, const etcd::Comparison& comparison, Fo
   found.lines.push_back(
       "The keys and values were not compared. To compare them, run the following command on each "
       "machine:");
-  found.lines.push_back(fmt::format("  etcd-rescue inspect --json --hash-at {}:{}",
-                                    revision != 0 ? revision : comparison.common->revision,
-                                    comparison.common->compact_revision));
+  found.lines.emplace_back(
+      "  ", AsCommand(fmt::format("etcd-rescue inspect --json --hash-at {}:{}",
+                                  revision != 0 ? revision : comparison.common->revision,
+                                  comparison.common->compact_revision)));
 }
 
 Status CompareAll(const PlaceWords& words, std::uint64_t revision, const std::string& keep,
@@ -276,9 +277,9 @@ Status CompareAll(const PlaceWords& words, std::uint64_t revision, const std::st
   if (!inspected.empty()) AskForHashes(revision, comparison, found);
   if (!comparison.recommended) return etcd::Judge(comparison);
   for (const std::string& stop : to_stop) {
-    found.lines.push_back(fmt::format("{:<12} {}", &stop == to_stop.data() ? "first" : "", stop));
+    report::Add(found.lines, {&stop == to_stop.data() ? "first" : "", stop, true});
   }
-  found.lines.push_back(fmt::format("{:<12} {}", "next", commands[*comparison.recommended]));
+  report::Add(found.lines, {"next", commands[*comparison.recommended], true});
   return etcd::Judge(comparison);
 }
 

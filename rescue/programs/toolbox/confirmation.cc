@@ -5,6 +5,7 @@
 
 #include "rescue/common/base/json.h"
 #include "rescue/common/base/text_encoding.h"
+#include "rescue/programs/shared/output.h"
 #include "tui/screens.h"
 
 namespace rescue::cli {
@@ -105,7 +106,12 @@ std::string ConfirmationLine::Erase(std::size_t count) {
 
 bool Confirm(std::string_view question, std::vector<std::string> answers, bool uses_secret) {
   ConfirmationLine line(std::move(answers), uses_secret);
-  secret::AskKeyByKey(question, [&](std::string_view input, std::string& echo) {
+  const report::Medium medium = Console(STDOUT_FILENO).medium();
+  std::string prompt;
+  for (const Prose& paragraph : SplitLines(question)) {
+    for (const std::string& row : report::Format({paragraph}, medium)) prompt += "\r\n" + row;
+  }
+  secret::AskKeyByKey(prompt + " ", [&](std::string_view input, std::string& echo) {
     echo = line.Take(input);
     return !line.is_finished();
   });

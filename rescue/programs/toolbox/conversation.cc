@@ -74,14 +74,14 @@ Status AskForWord(const session::Request& request, const session::Outcome& outco
                                          : outcome.plan ? report::ConfirmingWords(*outcome.plan)
                                                         : std::vector<std::string>{"undo"};
   const std::string& place = request.disk ? request.disk->name : request.data_directory;
-  std::string question = "\r\n";
-  if (const std::string& doubt = outcome.members.question; !doubt.empty()) {
-    question += fmt::format("Go on only if the answer is yes: {}\r\n", doubt);
-  }
-  question += fmt::format("Type {} to write to {}, or anything else to cancel: ", words.front(),
-                          place.empty() ? "this disk" : place);
+  const std::string& condition = outcome.members.condition;
+  const std::string question =
+      fmt::format("{}This changes the {}{}.\nType {} to write, or anything else to cancel:",
+                  condition.empty() ? "" : condition + "\n", request.disk ? "disk" : "directory",
+                  place.empty() ? "" : " " + Escaped(place), words.front());
   if (Confirm(question, words, /*uses_secret=*/request.disk.has_value())) return {};
-  return Fail(ErrorKind::kRefused, kDeclined, "Nothing was written");
+  return Fail(ErrorKind::kRefused, kDeclined,
+              fmt::format("You did not type {}. Nothing was written", words.front()));
 }
 
 // What may follow from the refusals that were overridden.
@@ -174,8 +174,7 @@ std::string Options(const OwnNames& own) {
 
 // Returns the lines that show the commands, each of which ends with `suffix`.
 std::vector<report::AnswerLine> Show(const std::vector<WholeCommand>& commands, const char* verb,
-                                     std::string_view suffix, const RescueWords& words,
-                                     bool asks_for_consent) {
+                                     std::string_view suffix, const RescueWords& words) {
   std::vector<report::AnswerLine> lines;
   const auto say_once = [&](const char* label, const Prose& text) {
     if (!compat::Contains(lines, text, &report::AnswerLine::text)) lines.push_back({label, text});
@@ -185,12 +184,12 @@ std::vector<report::AnswerLine> Show(const std::vector<WholeCommand>& commands, 
     for (const std::string& text : command.lost) say_once("lost", text);
     if (!command.first) continue;
     say_once("also", command.first->message);
-    if (!command.first->hint.empty()) lines.push_back({"first", command.first->hint, true});
+    if (!command.first->hint.empty())
+      lines.push_back(report::StepAnswer("first", command.first->hint));
   }
-  // Scripts run the command behind `next`, so an override of a safety check has another label. So
-  // has a loss, except where the apply that would cause it has stated it and asks for consent.
-  const bool is_override = std::ranges::any_of(commands, [&](const WholeCommand& command) {
-    return command.overrides || (command.accepts_loss && !asks_for_consent);
+  // Scripts run the command behind `next`, so one that accepts a loss or a risk has another label.
+  const bool is_override = std::ranges::any_of(commands, [](const WholeCommand& command) {
+    return command.overrides || command.accepts_loss;
   });
   std::string label = is_override ? "override" : "next";
   if (commands.size() > 1) {
@@ -408,9 +407,9 @@ int Conversation::SayPlanThatNeedsConsent(const Error& refusal) {
   command.lost.clear();
   // A plan is saved only once it has the consent.
   std::ranges::move(Show({command}, words_.out.empty() ? "apply" : "plan",
-                         plans || asks_ ? "" : " --yes", words_, /*asks_for_consent=*/!plans),
+                         plans || asks_ ? "" : " --yes", words_),
                     std::back_inserter(lines));
-  talk_.Lines(report::ToText(lines));
+  talk_.Answer(lines);
   return static_cast<int>(refusal.kind);
 }
 
@@ -431,8 +430,7 @@ std::vector<report::AnswerLine> Conversation::WhatNext(const Error& error) {
     const auto request = RequestFor(command_, named);
     const auto commands =
         request ? FindWholeCommands(*request, {}, error) : std::vector<WholeCommand>();
-    if (!commands.empty())
-      return Show(commands, "apply", " --yes", words_, /*asks_for_consent=*/false);
+    if (!commands.empty()) return Show(commands, "apply", " --yes", words_);
   }
   if (error.code == "not-confirmed" || (words_.is_guess && error.code == "no-target")) {
     const std::string& same =
@@ -441,8 +439,7 @@ std::vector<report::AnswerLine> Conversation::WhatNext(const Error& error) {
              same + report::AddedFlags(outcome_) + " --yes", true}};
   }
   return Show(WholeCommands(error), plans ? "plan" : "apply", plans || asks_ ? "" : " --yes",
-              words_,
-              /*asks_for_consent=*/!plans);
+              words_);
 }
 
 // Returns WhatNext, with the cause before it, and with the cure if no command goes on with this one.
@@ -491,7 +488,7 @@ int Conversation::SayNoRescueIsNeeded(const Error& refusal) const {
     steps.push_back({.command = words_.next.apply, .action = Action::kRestore});
     report::SaySteps("otherwise", steps, lines);
   }
-  (void)Finish({}, /*has_written=*/false, [&](Console& out) { out.Lines(report::ToText(lines)); });
+  (void)Finish({}, /*has_written=*/false, [&](Console& out) { out.Answer(lines); });
   return static_cast<int>(refusal.kind);
 }
 

@@ -328,7 +328,9 @@ struct DeletedCommand {
     report::TextLines lines =
         has_only_versions
             ? report::TextLines()
-            : undelete::ListObjects(plan, selector.empty(), {command, older, places.verbose});
+            : undelete::ListObjects(
+                  plan, selector.empty(),
+                  {command, older, places.verbose || (only_lists && !selector.empty())});
     lines.insert(lines.end(), version_lines.begin(), version_lines.end());
     nlohmann::json result = places.json ? undelete::ToJson(plan.missing) : nlohmann::json();
     if (older) result["versions"] = undelete::ToJson(versions);
@@ -373,7 +375,7 @@ struct DeletedCommand {
                (older && it.state == undelete::ObjectState::kOlder);
       });
       report::TextLines lines = undelete::ToText(rest, places.verbose);
-      report::List(lines, "then", rest.then);
+      undelete::ListCommands(lines, "then", rest.then, /*verbose=*/true);
       undelete::ListCommands(lines, "overwrite", plan.replacements, places.verbose);
       talk.Lines(lines);
       talk.Lines(versions);
@@ -504,7 +506,7 @@ struct DeletedCommand {
     if (status && show_value) return PrintValue(values.begin()->first, values.begin()->second);
     if (status && !commands.empty() && !places.json) {
       return Finish({}, /*has_written=*/true, [&](Console& out) {
-        out.Lines(commands);
+        for (const std::string& command : commands) out.Line(AsCommand(command));
         if (without_command == 0) return;
         Console(STDERR_FILENO)
             .Line(fmt::format("warning: {} a zero byte, which etcdctl cannot take; use another "

@@ -70,8 +70,11 @@ struct KeyCommand {
 const Command kDeriveKeyCommand = {
     .name = "derive-key",
     .help = "derive a disk key from the master secret, and print it in hexadecimal",
-    .examples = R"(
-  etcd-rescue derive-key --luks-uuid UUID --secret master-secret.json | cryptsetup open ...)",
+    .examples = R"help(
+  etcd-rescue derive-key --secret master-secret.json \
+    --luks-uuid "$(cryptsetup luksUUID /dev/vdb)" | tr a-f A-F | \
+    basenc --base16 -d | cryptsetup open --key-file - /dev/vdb state
+cryptsetup needs the key as bytes, so tr and basenc decode it.)help",
     .declare = Own<KeyCommand>};
 
 }  // namespace rescue::cli

@@ -158,22 +158,23 @@ struct DiagnoseCommand {
     if (!access.tls.cacert.empty() || !access.tls.cert.empty()) {
       RETURN_IF_ERROR(live::LoadTls(access.tls));
     }
-    // Stage lines would count against the ten lines of the answer.
+    // The answer is meant to be short, so stage lines need -v.
     Console talk(places.verbose && !places.json ? STDERR_FILENO : -1);
     StageLines lines(talk, /*brief=*/false, !places.progress.empty());
     return session::Run(request, lines, outcome);
   }
 
-  std::vector<std::string> LinesOf(const Typed& typed, const DiagnosedCluster& cluster,
-                                   bool has_others) const {
+  report::TextLines LinesOf(const Typed& typed, const DiagnosedCluster& cluster,
+                            bool has_others) const {
     const report::MemberOutcomes outcomes = cluster.outcomes();
-    if (cluster.plan) return report::ToText(report::Answer(outcomes, *cluster.plan));
+    if (cluster.plan) return report::LayOut(report::Answer(outcomes, *cluster.plan));
     const bool is_one_of_several = has_others || cluster.members.size() > 1;
     std::string next = CommandsForSameData(typed, typed.words).way;
     if (is_one_of_several) next += " " + ShellWord(cluster.members.front().directory);
-    std::vector<std::string> lines;
+    report::TextLines lines;
     if (!outcomes.empty()) {
-      lines = report::ToText(report::MergeDiagnoses(outcomes), next, places.verbose);
+      lines =
+          report::LayOut(report::Answer(report::MergeDiagnoses(outcomes), next, places.verbose));
     }
     for (const DiagnosedEtcd& one : cluster.members) {
       if (one.outcome.diagnosis || !is_one_of_several) continue;

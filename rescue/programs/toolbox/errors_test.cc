@@ -63,8 +63,8 @@ std::string MakeSections() {
   for (const etcd::Acceptable& row : etcd::kAcceptable) {
     overrides += Item(row.code, Sentence(row.worst_case));
   }
-  const std::string advice =
-      fmt::format("Each error code in the next list means that {}.", disk::kHeaderBackup);
+  const std::string advice = fmt::format("Each error code in the next list means that {}.",
+                                         FromMarkup(disk::kHeaderBackup));
   return fmt::format("{}{}\n{}\n\n{}{}{}{}{}", kRejectedDisks, disks,
                      fmt::join(Wrapped(advice, kPageWidth), "\n"), headers, kOverrides, overrides,
                      kHeaderOverrides, header_overrides);

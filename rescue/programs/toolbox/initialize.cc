@@ -46,7 +46,7 @@ struct InitializeCommand {
   }
 
   int Run(const Typed&) const {
-    Console(STDERR_FILENO).Lines(etcdbrctl.Notes());
+    for (const std::string& note : etcdbrctl.Notes()) Console(STDERR_FILENO).Line(note);
     return ShowFound(places, "initialize", yes, [&](Looking& looking, Found& found) -> Status {
       PlaceWords words = places;
       unattended::InitializeRequest wanted;

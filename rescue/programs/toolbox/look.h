@@ -17,7 +17,7 @@ namespace rescue::cli {
 // What a command found, in both forms. It is shown also when the command ends with an error.
 struct Found {
   nlohmann::json document = nlohmann::json::object();
-  std::vector<std::string> lines;
+  report::TextLines lines;
   // These are printed one by one: before the lines, or into the list "keys" of the document.
   std::optional<etcd::KeyListing> keys;
   bool says_what_failed = false;  // so it stands also when something could not be read

@@ -272,8 +272,8 @@ TEST_CASE("TablesFitAnEightyColumnTerminal") {
     comparison.ranking.push_back(i);
     comparison.standings.emplace_back().partings.resize(6);
   }
-  for (const auto& line : report::ToText(comparison)) CHECK(line.size() <= 80);
-  for (const auto& line : report::Brief(comparison)) CHECK(line.size() <= 80);
+  for (const auto& line : Format(report::ToText(comparison))) CHECK(line.size() <= 80);
+  for (const auto& line : Format(report::Brief(comparison))) CHECK(line.size() <= 80);
   etcd::MembershipAudit audit;
   audit.places.resize(5);
   for (auto& place : audit.places) {
@@ -286,7 +286,7 @@ TEST_CASE("TablesFitAnEightyColumnTerminal") {
   row.roles.assign(5, etcd::MemberRole::kLearner);
   row.differs = row.survivor = true;
   audit.rows.push_back(row);
-  for (const auto& line : report::ToText(audit)) CHECK(line.size() <= 80);
+  for (const auto& line : Format(report::ToText(audit))) CHECK(line.size() <= 80);
 }
 
 }  // namespace

@@ -23,7 +23,7 @@ TEST_CASE("OnlyJsonHasTheNamesOfVerdicts") {
   const rescue::testing::Unpacked unpacked("3614-snap");
   const std::string text = testing::RunProgram({"status", unpacked.data()}).output;
   CHECK(text.contains("no corruption found"));
-  CHECK(text.contains("1 entry that exists only in the WAL"));
+  CHECK(text.contains("up to 1 write that is only in the WAL"));
   CHECK_FALSE(text.contains("trailer"));
   CHECK_FALSE(text.contains("truncated"));
   CHECK_FALSE(

@@ -187,7 +187,7 @@ struct NextCommand {
       for (const Progress& progress : all) {
         if (&progress != &all.front()) out.Line("");
         if (all.size() > 1) out.Line(DirectoriesLine(progress.cluster.local));
-        out.Lines(report::ToText(AnswerOf(progress)));
+        out.Answer(AnswerOf(progress));
       }
     });
   }

@@ -48,8 +48,8 @@ struct DeclareSlot {
   }
 };
 
-std::unexpected<Error> NoTarget(std::string message, std::string_view hint) {
-  return Fail(ErrorKind::kUsage, "no-target", std::move(message), hint);
+std::unexpected<Error> NoTarget(std::string message, Prose hint) {
+  return Fail(ErrorKind::kUsage, "no-target", std::move(message), std::move(hint));
 }
 
 // Returns the command that restores a backup to where this machine's etcd will read it.
@@ -93,9 +93,9 @@ std::string PlanFromFile(const PlaceWords& words, const std::string& file) {
 std::string OfferBackup(const node::Inventory& search) {
   const node::Layout* const place = search.awaited();
   if (place && !place->sqlite.empty()) {
-    return fmt::format("{} uses SQLite on this node ({}), so there is no etcd to recover; {}",
-                       place->host.kind->name, place->sqlite,
-                       node::HowToStart(place->host).command.shell);
+    return fmt::format(
+        "{} uses SQLite on this node ({}), so there is no etcd to recover; to start it, run: {}",
+        place->host.kind->name, place->sqlite, node::HowToStart(place->host).command.shell);
   }
   if (const std::vector<std::string> copies = search.UnusedData(); !copies.empty()) {
     return fmt::format(
@@ -113,11 +113,11 @@ std::string OfferBackup(const node::Inventory& search) {
 }
 
 // The data directories of this machine are worth a word to somebody who named none.
-Result<std::string> OfferPlaces(const std::string& backup) {
+Result<Prose> OfferPlaces(const std::string& backup) {
   ASSIGN_OR_RETURN(const node::Inventory search, live::SearchMachine());
   const std::vector<std::string>& found = search.with_data();
   if (found.empty() && !backup.empty()) {
-    return fmt::format("specify the data directory to restore into: {}",
+    return fmt::format("specify the data directory to restore into; for example, run: {}",
                        PlanBackup(search, ShellWord(backup)));
   }
   if (found.empty() && search.elsewhere) {
@@ -135,11 +135,11 @@ Result<std::string> OfferPlaces(const std::string& backup) {
         "these data directories to use: {}",
         fmt::join(found, ", "));
   }
-  std::vector<std::string> plans;
-  plans.reserve(found.size());
-  for (const std::string& path : found) plans.push_back("etcd-rescue plan " + ShellWord(path));
-  return fmt::format("choose one of the data directories on this machine: {}",
-                     fmt::join(plans, ", or "));
+  Prose hint = "choose one of the data directories on this machine: ";
+  for (const std::string& path : found)
+    hint +=
+        (&path == found.data() ? "" : ", or ") + AsCommand("etcd-rescue plan " + ShellWord(path));
+  return hint;
 }
 
 Result<SecretBytes> ReadBytes(const std::string& path) {
@@ -290,10 +290,10 @@ Result<std::vector<session::Request>> MakeRequests(const PlaceWords& words) {
     RETURN_IF_ERROR(host::RefuseDeadMount(directory));
     std::error_code error;
     if (std::filesystem::is_regular_file(directory, error)) {
-      return NoTarget(
-          directory + " is a file, not a data directory",
-          "specify the directory that contains member/; if the file is a backup, run: " +
-              PlanFromFile(words, directory));
+      return NoTarget(directory + " is a file, not a data directory",
+                      fmt::format("specify the directory that contains member/. If the file is a "
+                                  "backup, the status command checks it; to restore it, run: {}",
+                                  PlanFromFile(words, directory)));
     }
     requests.push_back(common);
     requests.back().data_directory = directory;

@@ -122,14 +122,15 @@ Status RejoinCommand::Confirm(const rejoin::Outcome& outcome) const {
   }
   if (plan.name == "default") words.insert(words.begin(), "rejoin");
   const std::string loss = plan.loss.needs_consent()
-                               ? fmt::format("This loses {}.\r\n", rejoin::DescribeLoss(plan.loss))
+                               ? fmt::format("This loses {}.\n", rejoin::DescribeLoss(plan.loss))
                                : "";
   const std::string question = fmt::format(
-      "\r\n{}"
-      "Type {} to write to the cluster and the data directory, or anything else to cancel: ",
+      "{}This changes the cluster and the data directory.\nType {} to write, or anything else to "
+      "cancel:",
       loss, words.front());
   if (cli::Confirm(question, words, /*uses_secret=*/!request.user.empty())) return {};
-  return Fail(ErrorKind::kRefused, "declined", "nothing was changed");
+  return Fail(ErrorKind::kRefused, "declined",
+              fmt::format("you did not type {}, so nothing was changed", words.front()));
 }
 
 // Returns the typed command with what it needs to be carried out, but without consent to a loss.

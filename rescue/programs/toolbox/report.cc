@@ -34,7 +34,9 @@ Result<std::string> TakeReport(const datadir::Target& target, Found& found) {
         fmt::join(report::ToText(report::Answer(*way)), "\n"));
   }
   found.document = {{"page", page}};
-  found.lines = {page.substr(0, page.size() - 1)};
+  // The page is already wrapped, and has commands.
+  std::ranges::move(SplitLines(AsCommand(page.substr(0, page.size() - 1))),
+                    std::back_inserter(found.lines));
   return "read the latest report";
 }
 

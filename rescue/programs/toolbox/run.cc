@@ -102,7 +102,7 @@ struct RunCommand {
     }
     if (!job) return Finish(Fail(job.error()));
     Console(STDOUT_FILENO).Line(DescribeJob(*job));
-    Console(STDERR_FILENO).Lines(job->notes, "note: ");
+    for (const std::string& note : job->notes) Console(STDERR_FILENO).Line("note: " + note);
     return 0;
   }
 };

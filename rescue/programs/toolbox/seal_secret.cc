@@ -47,7 +47,7 @@ struct SealCommand {
     }();
     if (done) Console(STDERR_FILENO).Line(done->text);
     return Finish(done ? Status() : Fail(done.error()), /*has_written=*/false, [&](Console& lines) {
-      if (done) lines.Lines(done->blob_lines);
+      if (done) lines.Raw(report::Joined(done->blob_lines));
     });
   }
 };

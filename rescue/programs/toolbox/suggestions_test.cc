@@ -11,7 +11,7 @@ using testing::RunProgram;
 
 // Returns the arguments of each command that the text lists, in order.
 std::vector<std::string> ListedCommands(const std::string& text) {
-  const std::regex line(R"(\n  etcd-rescue (\S+(?: \S+)*)  )");
+  const std::regex line(R"(\n  etcd-rescue (\S+(?: \S+)*))");
   return {std::sregex_token_iterator(text.begin(), text.end(), line, 1), {}};
 }
 

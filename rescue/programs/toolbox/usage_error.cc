@@ -62,7 +62,7 @@ UsageError ExplainMissingCommand(const CLI::App& parent, std::span<const std::st
   const Correction typed = CorrectArguments(diagnose, words);
   // An operand may be a mistyped command.
   return {{"the first argument must be a command"},
-          typed.is_complete && !typed.Has("") ? FormatCommand(diagnose, typed.arguments)
+          typed.is_complete && !typed.Has("") ? AsCommand(FormatCommand(diagnose, typed.arguments))
                                               : kListCommands};
 }
 
@@ -102,22 +102,26 @@ std::string FirstExample(const CLI::App& command) {
   const std::string examples = command.get_footer();
   const std::size_t begin = examples.find("etcd-rescue ");
   if (begin == std::string::npos) return {};
-  return examples.substr(begin, examples.find('\n', begin) - begin);
+  std::string example;
+  for (const Prose& line : SplitLines(examples.substr(begin))) {
+    example += Trimmed(line.text());
+    if (!example.ends_with('\\')) break;
+    example.pop_back();
+  }
+  return example;
 }
 
 }  // namespace
 
-std::vector<std::string> UsageLines(const UsageError& error) {
-  std::vector<std::string> lines;
-  lines.reserve(error.problems.size());
-  for (const std::string& problem : error.problems) lines.push_back("error: " + problem);
-  std::size_t width = 0;
-  for (const auto& [command, purpose] : error.alternatives) width = std::max(width, command.size());
+report::TextLines UsageLines(const UsageError& error) {
+  report::TextLines lines;
+  for (const std::string& problem : error.problems) lines.emplace_back("error: ", problem);
   for (const auto& [command, purpose] : error.alternatives) {
-    lines.push_back(fmt::format("  {:<{}}  # {}", command, width, purpose));
+    lines.emplace_back("  # ", purpose);
+    lines.emplace_back("  ", AsCommand(command));
   }
-  for (const std::string& note : error.notes) lines.push_back("note: " + note);
-  if (!error.hint.empty()) lines.push_back("  what next: " + error.hint);
+  for (const std::string& note : error.notes) lines.emplace_back("note: ", note);
+  if (!error.hint.empty()) lines.emplace_back("  what next: ", error.hint);
   return lines;
 }
 
@@ -169,12 +173,12 @@ UsageError ExplainParseError(const CLI::App& program, std::vector<std::string> w
     if (error.get_name() != "RequiredError" && error.get_name() != "RequiresError") return usage;
   }
   if (arguments.empty() && !FirstExample(command).empty()) {
-    usage.hint = "follow this example: " + FirstExample(command);
+    usage.hint = "follow this example: " + AsCommand(FirstExample(command));
   } else if (typed.is_complete) {
     AddRequiredOptions(command, typed);
     // A guess must not be carried out without showing its plan.
     if (compat::Contains(arguments, "--yes")) typed.Remove("--yes");
-    usage.hint = FormatCommand(command, typed.arguments);
+    usage.hint = AsCommand(FormatCommand(command, typed.arguments));
   }
   return usage;
 }

@@ -2,17 +2,18 @@
 #pragma once
 
 #include "rescue/programs/toolbox/words.h"
+#include "rescue/repair/report/lines.h"
 
 namespace rescue::cli {
 
 struct UsageError {
   std::vector<std::string> problems;  // at least one
-  std::string hint = {};
+  Prose hint = {};
   std::vector<std::pair<std::string, std::string>> alternatives = {};  // command and purpose
   std::vector<std::string> notes = {};  // how the first alternative differs from the typed options
 };
 
-std::vector<std::string> UsageLines(const UsageError& error);
+report::TextLines UsageLines(const UsageError& error);
 // Returns the error for --json, which has the code "usage".
 Error AsError(const UsageError& error);
 

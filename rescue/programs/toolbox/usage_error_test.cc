@@ -63,7 +63,7 @@ TEST_CASE("ACommandOfEtcdutlIsTranslatedWithItsDirectory") {
   for (const auto& [typed, suggested] : cases) {
     const std::string text = RejectionOf(typed);
     CAPTURE(typed, text);
-    CHECK(text.contains("  etcd-rescue " + suggested + "  "));
+    CHECK(text.contains("  etcd-rescue " + suggested + "\n"));
   }
 }
 

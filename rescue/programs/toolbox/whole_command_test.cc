@@ -91,7 +91,7 @@ TEST_CASE("APlanDoesNotPassOnTheOptionsThatItsStrategyIgnores") {
   CHECK(planned.output.ends_with("  etcd-rescue apply " + unpacked.data() + "\n"));
 }
 
-TEST_CASE("OnlyARefusedApplyNamesALossAsTheNextStep") {
+TEST_CASE("ALossIsNeverTheNextStep") {
   const Unpacked unpacked("3614-snap");
   const std::string verb = GENERATE("plan", "apply");
   std::vector<std::string> typed = {verb, unpacked.data()};
@@ -102,8 +102,8 @@ TEST_CASE("OnlyARefusedApplyNamesALossAsTheNextStep") {
   const auto refused = RunProgram(typed);
   INFO(refused.errors);
   CHECK(compat::Contains(LastCommandOf(refused), "--accept-cut-tail"));
-  CHECK(refused.errors.contains("\noverride ") == (verb == "plan"));
-  CHECK(refused.errors.contains("\nnext ") == (verb == "apply"));
+  CHECK(refused.errors.contains("\noverride "));
+  CHECK_FALSE(refused.errors.contains("\nnext "));
 }
 
 TEST_CASE("APlanThatNeedsConsentReadsAsAPlan") {

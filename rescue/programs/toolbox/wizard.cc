@@ -66,6 +66,7 @@ struct WizardCommand {
     }
     wizard.live = live::ThisNode();
     tui::Setup& setup = wizard.setup;
+    setup.output = Console(STDOUT_FILENO).medium();
     if (!setup.appliance && setup.data_directories.empty() && setup.disks.empty()) {
       setup.data_directories = live::DirectoriesWithData();
       setup.found_here = !setup.data_directories.empty();

@@ -45,13 +45,13 @@ bool ReadConsistently(const Target& target, const std::function<bool()>& read) {
 }
 
 std::unexpected<Error> WritesTooMuch(const Target& target, std::string_view writer) {
-  const std::string stop = node::StopCommand(target.places.host).InProse();
+  const Prose stop = node::StopCommand(target.places.host).InProse();
   return Fail(
       ErrorKind::kRefused, "etcd-writes",
       fmt::format("cannot read the data directory: {} writes to it continuously, so a consistent "
                   "read is not possible",
                   writer),
-      fmt::format("try again, or stop etcd first{}{}", stop.empty() ? "" : ": ", stop));
+      Offer("try again, or stop etcd first{}{}", stop.empty() ? "" : ": ", stop));
 }
 
 std::function<Status()> CheckOldDatabaseUnused(const Target& target,

@@ -46,11 +46,10 @@ std::unexpected<Error> InUse(std::string_view path, const UniqueFd& fd, const no
             "wait for that process to exit, or stop it with `kill {}`; then run this command again",
             locker));
   }
-  const std::string stop = node::StopCommand(host).InProse();
-  const std::string hint = stop.empty()
-                               ? "stop etcd, then run this command again"
-                               : fmt::format("stop etcd: {}; when {}, run this command again", stop,
-                                             node::HowToSeeStop(host));
+  const Prose stop = node::StopCommand(host).InProse();
+  const Prose hint = stop.empty() ? "stop etcd, then run this command again"
+                                  : Offer("stop etcd: {}; when {}, run this command again", stop,
+                                          node::HowToSeeStop(host));
   if (locker != 0) {
     return Fail(ErrorKind::kRefused, "in-use",
                 fmt::format("cannot lock {}: etcd is running: {}", path, who), hint);
@@ -426,7 +425,7 @@ namespace {
 
 // Returns the part of a hint that puts the directory `named` in the place of `used`. It is empty
 // if a rename cannot do that, or if etcd runs on `used`, or has another cluster's data there.
-std::string HowToExchange(const node::Layout& layout, const std::string& used) {
+Prose HowToExchange(const node::Layout& layout, const std::string& used) {
   const std::string named = "/" + layout.data_directory;
   const std::string stop = layout.is_mounted ? "" : node::StopCommand(layout.host).shell;
   struct stat parent{};
@@ -443,11 +442,12 @@ std::string HowToExchange(const node::Layout& layout, const std::string& used) {
       (exists && (!S_ISDIR(status.st_mode) || status.st_dev != parent.st_dev))) {
     return {};
   }
-  return fmt::format(
-      "; to make the node use the directory that you specified, first run: {}{}mv -T {} {}",
-      stop.empty() ? "" : fmt::format("{}; ", stop),
-      exists ? fmt::format("mv -T {} {} && ", ShellWord(used), ShellWord(used + ".replaced")) : "",
-      ShellWord(named), ShellWord(used));
+  return "; to make the node use the directory that you specified, first run: " +
+         AsCommand(fmt::format(
+             "{}{}mv -T {} {}", stop.empty() ? "" : fmt::format("{}; ", stop),
+             exists ? fmt::format("mv -T {} {} && ", ShellWord(used), ShellWord(used + ".replaced"))
+                    : "",
+             ShellWord(named), ShellWord(used)));
 }
 
 }  // namespace
@@ -496,10 +496,10 @@ Status RefuseUnused(const Target& target, const etcd::PlanOptions& options) {
                   layout.manifest.empty()
                       ? ""
                       : fmt::format(" ({}{})", on_disk ? "" : "/", layout.manifest)),
-      Offer(
-          "[{}{}{}; or, to rescue the specified directory anyway, add <--accept> other-directory]",
-          on_disk ? Offer("use <--data-dir> ") : "etcd-rescue plan ", ShellWord(used),
-          on_disk ? "" : HowToExchange(layout, used))));
+      Offer("[{}{}; or, to rescue the specified directory anyway, add <--accept> other-directory]",
+            on_disk ? Offer("use <--data-dir> {}", ShellWord(used))
+                    : AsCommand("etcd-rescue plan " + ShellWord(used)),
+            on_disk ? "" : HowToExchange(layout, used))));
 }
 
 Status RefuseLinked(const Target& target, const edit::EditList& edits) {
@@ -526,8 +526,9 @@ Status RefuseLinked(const Target& target, const edit::EditList& edits) {
         fmt::format("cannot change {}: the file has {} hard links, so its other copies (possibly a "
                     "backup) would change too",
                     write->path, status.st_nlink),
-        fmt::format("replace the hard link with a copy{1}: cp -a {0} {0}.own && mv {0}.own {0}",
-                    shown, target.volume != nullptr ? " in the mounted volume" : ""));
+        fmt::format(
+            "to replace the hard link with a copy{1}, run: cp -a {0} {0}.own && mv {0}.own {0}",
+            shown, target.volume != nullptr ? " in the mounted volume" : ""));
   }
   return {};
 }

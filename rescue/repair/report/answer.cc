@@ -18,9 +18,6 @@
 namespace rescue::report {
 namespace {
 
-constexpr std::size_t kWidth = 80;
-constexpr std::size_t kColumn = 10;  // where what follows a label begins
-
 using Lines = std::vector<AnswerLine>;
 
 std::string NameIn(const etcd::BootState& state, std::uint64_t self) {
@@ -81,7 +78,7 @@ void SayWhoUndoesIt(const Outcome& outcome, Lines& lines) {
   const node::NodeCommand hold_back = procedures::HoldBack(host, outcome.plan->removed);
   if (hold_back.empty()) return;
   lines.push_back({"first", hold_back.shell, true});
-  for (const StepLine& line : Render(hold_back.lookups)) lines.push_back({"", line.text, true});
+  for (const StepLine& line : Render(hold_back.lookups)) lines.push_back(StepAnswer("", line.text));
 }
 
 // Whoever comes back after a rescue, or takes over from somebody, has to go on with it.
@@ -121,12 +118,10 @@ void SayRunning(const Outcome& outcome, Lines& lines) {
     say(outcome.supervision.restarts.is_yes()
             ? "apply kills it with SIGKILL, and it restarts"
             : "apply kills it with SIGKILL; whether anything restarts it is unknown");
-    lines.push_back({"",
-                     stop.empty() ? "to keep undo possible, stop it first"
-                                  : "to keep undo possible, stop it first: " + stop.shell,
-                     true});
+    lines.push_back(StepAnswer("", Offer("to keep undo possible, stop it first{}{}",
+                                         stop.empty() ? "" : ": ", AsCommand(stop.shell))));
   }
-  for (const StepLine& line : Render(stop.lookups)) lines.push_back({"", line.text, true});
+  for (const StepLine& line : Render(stop.lookups)) lines.push_back(StepAnswer("", line.text));
 }
 
 void SayCause(const Outcome& outcome, Lines& lines) {
@@ -155,12 +150,6 @@ void SayDoubts(const causes::ApplyPermit& members, Lines& lines) {
            (were_asked
                 ? " A member that does not respond may still be running behind a network partition"
                 : "")});
-}
-
-// The disk is full, and only the consent to delete files is missing.
-bool OffersDeletion(const Outcome& outcome) {
-  return outcome.disk && outcome.disk->preparation.full &&
-         outcome.disk->preparation.full->disposable_files > 0 && !outcome.options.remove_disposable;
 }
 
 // Returns the repair with records of the backup, if that loses less than the planned restore.
@@ -241,7 +230,7 @@ void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& nex
   }
   if (const auto& refusal = outcome.apply_refusal) {
     lines.push_back(
-        {"note", fmt::format("apply would refuse now ({}): {}", refusal->code, refusal->hint)});
+        {"note", Offer("apply would refuse now ({}): {}", refusal->code, refusal->hint)});
   } else if (command == Command::kPlan && !next.apply.empty()) {
     lines.push_back({merge != nullptr ? "restore" : NextLabel(outcome.options),
                      next.apply + AddedFlags(outcome), true});
@@ -360,7 +349,11 @@ const edit::JournalInfo* NewestToUndo(const std::vector<edit::JournalInfo>& jour
 std::vector<AnswerLine> Answer(Command command, const Outcome& outcome, const NextCommands& next) {
   Lines lines;
   if (outcome.undone) {
-    lines.push_back({"", "Undone: every changed file is exactly as it was before the rescue."});
+    lines.push_back({"", "Undone: the repair of etcd's data was rolled back."});
+    if (outcome.deleted_files > 0)
+      lines.push_back({"note", Plural(outcome.deleted_files,
+                                      "the file that was deleted to make room stays deleted",
+                                      "the # files that were deleted to make room stay deleted")});
     if (outcome.keeps_zeros)
       lines.push_back({"note",
                        "the corrupt sectors that were overwritten with zeros stay so, and still "
@@ -368,7 +361,7 @@ std::vector<AnswerLine> Answer(Command command, const Outcome& outcome, const Ne
   } else if (command == Command::kUndo) {
     if (const auto* journal = NewestToUndo(outcome.journals)) {
       lines.push_back(
-          {"", fmt::format("Undo rolls back the last rescue ({}), byte for byte.", journal->note)});
+          {"", fmt::format("Undo rolls back the last repair of etcd's data ({}).", journal->note)});
     }
   } else if (outcome.applied) {
     AnswerApply(outcome, next, lines);
@@ -386,31 +379,6 @@ std::vector<AnswerLine> Answer(Command command, const Outcome& outcome, const Ne
     more.front().text = Offer("{}: {}", other.node->layout.data_directory, more.front().text);
     lines.push_back({"", ""});
     std::ranges::move(more, std::back_inserter(lines));
-  }
-  return lines;
-}
-
-std::vector<std::string> ToText(const std::vector<AnswerLine>& answer, Emphasis emphasis) {
-  std::vector<std::string> lines;
-  std::size_t column = 0;
-  for (const AnswerLine& part : answer) {
-    if (part.label.empty() && part.text.empty()) {
-      lines.emplace_back();
-      continue;
-    }
-    if (!part.label.empty()) column = kColumn;
-    std::string label = part.label;
-    const bool strong = emphasis != Emphasis::kNone && part.weight != AnswerLine::Weight::kUsual;
-    const bool red =
-        strong && emphasis == Emphasis::kColour && part.weight == AnswerLine::Weight::kBad;
-    const std::string shown = Escaped(part.text.text());
-    for (const auto& text : part.to_type ? std::vector{shown} : Wrapped(shown, kWidth - column)) {
-      lines.push_back(fmt::format("{:<{}}{}{}{}", std::exchange(label, ""), column,
-                                  red      ? "\x1b[1;31m"
-                                  : strong ? "\x1b[1m"
-                                           : "",
-                                  text, strong ? "\x1b[0m" : ""));
-    }
   }
   return lines;
 }
@@ -442,6 +410,11 @@ Status CheckUndo(const Outcome& outcome) {
   return Fail(ErrorKind::kRefused, "changed-since",
               "undo: etcd has used the data since the rescue, and its new writes would be lost",
               "keep the recovered data, and continue with the remaining steps");
+}
+
+bool OffersDeletion(const Outcome& outcome) {
+  return outcome.disk && outcome.disk->preparation.full &&
+         outcome.disk->preparation.full->disposable_files > 0 && !outcome.options.remove_disposable;
 }
 
 const char* NextLabel(const etcd::PlanOptions& options) {

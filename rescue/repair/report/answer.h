@@ -21,12 +21,6 @@ struct NextCommands {
 std::vector<AnswerLine> Answer(Command command, const Outcome& outcome,
                                const NextCommands& next = {});
 
-// For terminals of 80 columns; only commands may be longer. Weight and colour are for those that
-// show them.
-enum class Emphasis { kNone, kWeight, kColour };
-std::vector<std::string> ToText(const std::vector<AnswerLine>& answer,
-                                Emphasis emphasis = Emphasis::kNone);
-
 // What has to be typed before a plan is written: the survivor's name, which cannot be right by
 // accident. The plan's first 4 characters, or the 12 that are shown, are right as well: scripts type
 // them, and a name may have what no keyboard has.
@@ -40,6 +34,9 @@ const edit::JournalInfo* NewestToUndo(const std::vector<edit::JournalInfo>& jour
 
 // After an inspection: whether undo would find something to take back.
 Status CheckUndo(const Outcome& outcome);
+
+// The disk is full, and only the consent to delete files is missing.
+bool OffersDeletion(const Outcome& outcome);
 
 // Returns "next", or "override" for a command with these options if one of them accepts a loss or a
 // risk. Scripts run the command behind `next`.

@@ -15,31 +15,44 @@ std::string Facts(const backup::SurveyedObject& found) {
   if (!found.read) return "not read";
   if (found.snapshot) {
     return found.snapshot->revision > found.object.name.last
-               ? fmt::format("intact, contains revision {}", found.snapshot->revision)
+               ? fmt::format("intact, revision {}", found.snapshot->revision)
                : "intact";
   }
   return fmt::format("intact, {}", Plural(found.events, "# event", "# events"));
 }
 
+// The names in a store of etcd-backup-restore only repeat the columns. Other files are known by name.
 void ObjectLines(const backup::StoreSurvey& survey, TextLines& lines) {
-  lines.emplace_back(fmt::format("{:<5} {:>17} {:<20} {:<4} {:>8}  {}", "KIND", "REVISIONS",
-                                 "CREATED", "COMP", "SIZE", "CONTENT"));
+  constexpr std::string_view kColumns = "{:<5} {:>15} {:<20} {:<4} {:>9}  ";
+  bool has_heading = false;
   for (const auto& found : survey.objects) {
     const auto& name = found.object.name;
-    lines.push_back(fmt::format("{:<5} {:>17} {:<20} {:<4} {:>8}  {}{}", Name(name.kind),
-                                fmt::format("{}-{}", name.start, name.last),
-                                backup::TimeText(name.created), Name(name.compression),
-                                FormatSize(found.object.size), Facts(found),
-                                name.final ? ", final" : ""));
-    if (found.problem) lines.push_back(fmt::format("      {}", found.problem->message));
+    const std::string size = FormatSize(found.object.size);
+    if (name.last == 0) {
+      Row(lines, "file", "{}: {}, {}, {}", Printable(found.object.path, 200), Facts(found), size,
+          backup::TimeText(name.created));
+    } else {
+      if (!std::exchange(has_heading, true))
+        lines.emplace_back(fmt::format(kColumns, "KIND", "REVISIONS", "CREATED", "COMP", "SIZE"),
+                           "CONTENT");
+      lines.emplace_back(
+          fmt::format(kColumns, Name(name.kind), fmt::format("{}-{}", name.start, name.last),
+                      backup::TimeText(name.created), Name(name.compression), size),
+          Facts(found) + (name.final ? ", final" : ""));
+    }
+    if (found.problem) Row(lines, "", "{}", found.problem->message);
   }
 }
 
 void ChainLines(const backup::StoreSurvey& survey, TextLines& lines) {
   if (!survey.chain) return;
   const auto& chain = *survey.chain;
-  Row(lines, "latest chain", "{} and {}", LastName(chain.full.path),
-      Plural(chain.deltas.size(), "# delta snapshot", "# delta snapshots"));
+  if (chain.deltas.empty()) {
+    Row(lines, "latest", "{}", LastName(chain.full.path));
+  } else {
+    Row(lines, "latest chain", "{} and {}", LastName(chain.full.path),
+        Plural(chain.deltas.size(), "# delta snapshot", "# delta snapshots"));
+  }
   for (const auto& delta : chain.contained) {
     Row(lines, "not needed", "{}: other snapshots in the chain cover its revisions",
         LastName(delta.path));
@@ -52,16 +65,19 @@ void ChainLines(const backup::StoreSurvey& survey, TextLines& lines) {
 }
 
 void SnapshotLines(const BackupListing& listing, TextLines& lines) {
-  Row(lines, "file", "{}, stored as {}", FormatSize(listing.stored_size),
-      Name(listing.compression));
+  Row(lines, "file", "{}{}", FormatSize(listing.stored_size),
+      listing.compression == backup::Compression::kNone
+          ? ""
+          : fmt::format(", compressed with {}", Name(listing.compression)));
   if (!listing.snapshot) return;
   const auto& snapshot = *listing.snapshot;
   const bool is_unchecked = snapshot.verdict == backup::Verdict::kNoTrailer && !snapshot.check;
   Row(lines, "verdict", "{}{}{}", is_unchecked ? "not checked" : backup::Describe(snapshot.verdict),
       snapshot.reason.empty() ? "" : "; ", snapshot.reason);
   if (snapshot.revision > 0) {
-    Row(lines, "contains", "revision {}, compacted up to {}; database size {}", snapshot.revision,
-        snapshot.compacted, FormatSize(snapshot.backend_size));
+    Row(lines, "contains", "revision {}{}; database size {}", snapshot.revision,
+        snapshot.compacted == 0 ? "" : fmt::format(", compacted up to {}", snapshot.compacted),
+        FormatSize(snapshot.backend_size));
   }
 }
 
@@ -69,11 +85,9 @@ void SurvivorLines(const BackupListing& listing, TextLines& lines) {
   const auto& survivor = *listing.survivor;
   if (!survivor.has_backend) {
     Row(lines, "survivor", "it has no readable database");
-  } else if (!survivor.log_known) {
-    Row(lines, "survivor", "revision {} in its database; its WAL cannot be read", survivor.backend);
   } else {
-    Row(lines, "survivor", "revision {} in its database, and up to {} more in its WAL",
-        survivor.backend, survivor.log_only);
+    Row(lines, "survivor", "revision {}{}", Describe(survivor),
+        survivor.log_known ? "" : "; the WAL cannot be read");
   }
   for (const etcd::WayOut& way : listing.ways_out) {
     const char* const restore = way.is_member_ahead.is_yes() && !way.loses_own_writes
@@ -116,6 +130,13 @@ SurvivorRevisions RevisionsOf(const etcd::Findings& findings) {
   return revisions;
 }
 
+std::string Describe(const SurvivorRevisions& revisions) {
+  std::string text = fmt::format("{} in the database", revisions.backend);
+  if (revisions.log_only > 0)
+    text += fmt::format(", and up to {} more in the WAL", revisions.log_only);
+  return text;
+}
+
 json ToJson(const std::vector<etcd::WayOut>& ways) {
   json list = json::array();
   for (const etcd::WayOut& way : ways) {
@@ -156,7 +177,7 @@ json ToJson(const BackupListing& listing) {
   return document;
 }
 
-std::vector<std::string> ToText(const BackupListing& listing) {
+TextLines ToText(const BackupListing& listing) {
   TextLines lines;
   Row(lines, "backups", "{}", Printable(listing.from, 200));
   for (const auto& note : listing.notes) Row(lines, "note", "{}", note);
@@ -196,20 +217,15 @@ nlohmann::json ToJson(const backup::SavedSnapshot& saved) {
             {"may_write", saved.may_write}}}};
 }
 
-std::vector<std::string> ToText(const backup::SavedSnapshot& saved) {
+TextLines ToText(const backup::SavedSnapshot& saved) {
   TextLines lines;
   Row(lines, "saved", "{}: {}, revision {}", saved.out, FormatSize(saved.size), saved.revision);
   if (!saved.doubt.empty()) Row(lines, "warning", "{}", saved.doubt);
   if (!saved.log_known) {
     Row(lines, "not included", "unknown: the WAL cannot be read, so writes may be missing");
-  } else if (saved.entries == 0) {
-    Row(lines, "not included", "{}",
-        saved.doubt.empty() ? "nothing: the database contains every write" : "no WAL entry");
-  } else {
-    Row(lines, "not included",
-        "WAL entries {} to {} ({} of {} {} known to be committed; {} may write keys)",
-        saved.first_index, saved.last_index, saved.committed, saved.entries,
-        Plural(saved.committed, "is", "are"), saved.may_write);
+  } else if (saved.may_write > 0) {
+    Row(lines, "not included", "up to {} only in the WAL",
+        Plural(saved.may_write, "# write that is", "# writes that are"));
   }
   return lines;
 }

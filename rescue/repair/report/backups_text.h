@@ -8,6 +8,7 @@
 #include "rescue/etcd/backup/survey.h"
 #include "rescue/etcd/compare/ways_out.h"
 #include "rescue/etcd/inspect/findings.h"
+#include "rescue/repair/report/lines.h"
 
 namespace rescue::report {
 
@@ -21,6 +22,8 @@ struct SurvivorRevisions {
   bool log_known = false;
 };
 SurvivorRevisions RevisionsOf(const etcd::Findings& findings);
+// "41 in the database, and up to 3 more in the WAL"
+std::string Describe(const SurvivorRevisions& revisions);
 
 struct BackupListing {
   std::string from;
@@ -42,9 +45,9 @@ struct BackupListing {
 
 nlohmann::json ToJson(const std::vector<etcd::WayOut>& ways);
 nlohmann::json ToJson(const BackupListing& listing);
-std::vector<std::string> ToText(const BackupListing& listing);
+TextLines ToText(const BackupListing& listing);
 
 nlohmann::json ToJson(const backup::SavedSnapshot& saved);
-std::vector<std::string> ToText(const backup::SavedSnapshot& saved);
+TextLines ToText(const backup::SavedSnapshot& saved);
 
 }  // namespace rescue::report

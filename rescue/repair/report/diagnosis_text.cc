@@ -52,8 +52,8 @@ void SayCure(const causes::Cause& cause, std::vector<AnswerLine>& lines) {
   SaySteps("next", cause.steps, lines);
 }
 
-std::vector<std::string> ToText(const causes::Diagnosis& diagnosis, const std::string& next_command,
-                                bool everything) {
+std::vector<AnswerLine> Answer(const causes::Diagnosis& diagnosis, const std::string& next_command,
+                               bool everything) {
   std::vector<AnswerLine> lines = CauseLines(diagnosis);
   if (everything) {
     std::erase_if(lines, [](const AnswerLine& line) { return line.label == "also"; });
@@ -71,10 +71,8 @@ std::vector<std::string> ToText(const causes::Diagnosis& diagnosis, const std::s
   }
   if (!diagnosis.launch.empty()) lines.push_back({"run as", diagnosis.launch, true});
   SayCure(diagnosis.first(), lines);
-  if (auto wrapped = ToText(lines); everything || wrapped.size() <= kMaxDiagnosisLines)
-    return wrapped;
+  if (everything) return lines;
 
-  for (AnswerLine& line : lines) line.to_type = true;
   for (const std::string_view label : {"checked", "cluster"}) {
     while (lines.size() > kMaxDiagnosisLines) {
       const auto last = std::ranges::find(lines.rbegin(), lines.rend(), label, &AnswerLine::label);
@@ -89,7 +87,7 @@ std::vector<std::string> ToText(const causes::Diagnosis& diagnosis, const std::s
     lines.erase(std::ranges::find(lines, "next", &AnswerLine::label), lines.end());
     lines.push_back({"next", next_command, true});
   }
-  return ToText(lines);
+  return lines;
 }
 
 }  // namespace rescue::report

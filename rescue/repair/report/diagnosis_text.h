@@ -11,9 +11,9 @@ std::vector<AnswerLine> CauseLines(const causes::Diagnosis& diagnosis);
 // Appends the cure, which ends with the `next` line.
 void SayCure(const causes::Cause& cause, std::vector<AnswerLine>& lines);
 
-// The answer of `diagnose`, in at most ten lines. `next_command` prints a cure that is too long
+// The answer of `diagnose`, in at most ten entries. `next_command` prints a cure that is too long
 // for them. With `everything`, there is no limit, and each cause has its evidence and its cure.
-std::vector<std::string> ToText(const causes::Diagnosis& diagnosis, const std::string& next_command,
-                                bool everything);
+std::vector<AnswerLine> Answer(const causes::Diagnosis& diagnosis, const std::string& next_command,
+                               bool everything);
 
 }  // namespace rescue::report

@@ -114,6 +114,7 @@ json ToJson(const disk::FoundDisk& found) {
                    {"candidate", found.is_candidate},
                    {"state_token", found.has_state_token},
                    {"why", found.why}};
+  if (found.has_never_joined) document["never_joined"] = true;
   for (const auto& below : found.below) document["lies_on"].push_back(below.path);
   if (!found.etcds.empty()) document["etcds"] = found.etcds;
   if (const auto& unwritable = found.unwritable) {
@@ -146,7 +147,7 @@ json ToJson(const DiskFacts& facts) {
   return document;
 }
 
-std::vector<AnswerLine> Details(const DiskFacts& facts) {
+std::vector<AnswerLine> Details(const DiskFacts& facts, bool is_written) {
   std::vector<AnswerLine> lines;
   Row(lines, "disk", "{}", disk::Describe(facts.found));
   const BootSafety& boot = facts.boot;
@@ -164,13 +165,13 @@ std::vector<AnswerLine> Details(const DiskFacts& facts) {
   for (const auto& finding : facts.findings) {
     Row(lines, std::exchange(label, ""), "{}: {}", finding.code, finding.text);
   }
-  std::ranges::move(PreparationDetails(facts.preparation), std::back_inserter(lines));
+  std::ranges::move(PreparationDetails(facts.preparation, is_written), std::back_inserter(lines));
   List(lines, "warning", facts.warnings);
   return lines;
 }
 
-std::vector<std::string> DescribeDisks(const std::vector<disk::FoundDisk>& disks) {
-  std::vector<std::string> lines;
+TextLines DescribeDisks(const std::vector<disk::FoundDisk>& disks) {
+  TextLines lines;
   for (const auto& disk : disks) {
     std::size_t depth = 0;
     for (const auto* below = &disk; !below->below.empty(); below = &below->below.front()) ++depth;
@@ -187,9 +188,7 @@ std::vector<std::string> DescribeDisks(const std::vector<disk::FoundDisk>& disks
       }
     }
     for (const std::string& note : notes) {
-      for (const std::string& part : Wrapped(note, 76 - indent.size())) {
-        lines.push_back(fmt::format("{}    {}", indent, part));
-      }
+      lines.emplace_back(indent + "    ", note).wraps_in_files = true;
     }
   }
   if (lines.empty()) lines.emplace_back("no disks found");

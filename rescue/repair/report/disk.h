@@ -12,9 +12,9 @@ namespace rescue::report {
 nlohmann::json ToJson(const disk::FoundDisk& found);
 nlohmann::json ToJson(const DiskFacts& facts);
 
-std::vector<AnswerLine> Details(const DiskFacts& facts);
+std::vector<AnswerLine> Details(const DiskFacts& facts, bool is_written);
 // What is there, one below the other, in 80 columns.
-std::vector<std::string> DescribeDisks(const std::vector<disk::FoundDisk>& disks);
+TextLines DescribeDisks(const std::vector<disk::FoundDisk>& disks);
 
 // "unlocking needs 112 MiB of memory; key slots: 1".
 std::string Describe(const disk::UnlockCost& cost);

@@ -35,8 +35,11 @@ std::string SummarizeFiles(const std::vector<PathSize>& deleted) {
     directories.resize(kMaxNamedPaths);
     directories.emplace_back("elsewhere");
   }
-  return fmt::format("{} ({}) in {}", Plural(deleted.size(), "# file", "# files"),
-                     FormatSize(bytes), JoinWithAnd(directories));
+  const bool has_audit_log = std::ranges::any_of(
+      deleted, [](const PathSize& file) { return file.path.contains("audit"); });
+  return fmt::format("{} ({}) in {}{}", Plural(deleted.size(), "# file", "# files"),
+                     FormatSize(bytes), JoinWithAnd(directories),
+                     has_audit_log ? ", including audit logs" : "");
 }
 
 // Current logs are never summarized.
@@ -95,11 +98,8 @@ std::string Describe(const FullDisk& full) {
 }
 
 std::string DescribeWayToMakeRoom(const FullDisk& full) {
-  constexpr std::string_view kByHand =
-      "attach the disk to a Linux VM that has a shell, and make room there (see \"A full disk\" in "
-      "the manual)";
   if (full.largest.empty()) return "plan shows what fills it, and what can be deleted";
-  if (full.disposable_files == 0) return std::string(kByHand);
+  if (full.disposable_files == 0) return std::string(kMakeRoomByHand);
   return fmt::format(
       "to delete up to {} of logs and caches, repeat the rescue with --remove-disposable (in a "
       "job: "
@@ -136,19 +136,21 @@ std::vector<AnswerLine> PreparationLines(const DiskPreparation& preparation) {
   return lines;
 }
 
-std::vector<AnswerLine> PreparationDetails(const DiskPreparation& preparation) {
+std::vector<AnswerLine> PreparationDetails(const DiskPreparation& preparation, bool is_written) {
+  const char* const zeroed =
+      is_written ? ", overwritten with zeros" : ", to be overwritten with zeros";
   std::vector<AnswerLine> lines;
   for (const auto& [path, sectors] : preparation.corrupt) {
     for (const ByteRange& range : sectors) {
       Row(lines, "corrupt", "{} at offset {} of {}{}", FormatSize(range.length), range.offset,
-          ShownPath(path), preparation.overwrites_corrupt ? ", overwritten with zeros" : "");
+          ShownPath(path), preparation.overwrites_corrupt ? zeroed : "");
     }
   }
   for (const auto& [path, bytes] : preparation.deleted) {
-    Row(lines, "deleted", "/{} ({})", Escaped(path), FormatSize(bytes));
+    Row(lines, is_written ? "deleted" : "to delete", "/{} ({})", Escaped(path), FormatSize(bytes));
   }
   if (preparation.initialized_bytes > 0) {
-    Row(lines, "initialized", "the last {} of the volume",
+    Row(lines, is_written ? "initialized" : "initializes", "the last {} of the volume",
         FormatSize(preparation.initialized_bytes));
   }
   return lines;

@@ -45,6 +45,12 @@ struct DiskPreparation {
   bool needs_consent() const { return overwrites_corrupt || !deleted.empty(); }
 };
 
+inline constexpr std::string_view kMakeRoomByHand =
+    "container images can be deleted if the node can pull them again, but nothing in etcd's "
+    "directory. Attach the disk to a Linux VM that has a shell, and make room there (see \"A full "
+    "disk\" in the manual). A larger copy alone does not help, because its file system keeps its "
+    "size";
+
 // Identifies the changes that need consent.
 std::string Fingerprint(const DiskPreparation& preparation);
 
@@ -58,7 +64,7 @@ std::string DescribeWayToMakeRoom(const FullDisk& full);
 // The lines hold before the preparation and after it. Those that need consent have Weight::kBad.
 std::vector<AnswerLine> PreparationLines(const DiskPreparation& preparation);
 // One line for each deleted file and each corrupt range.
-std::vector<AnswerLine> PreparationDetails(const DiskPreparation& preparation);
+std::vector<AnswerLine> PreparationDetails(const DiskPreparation& preparation, bool is_written);
 nlohmann::json ToJson(const DiskPreparation& preparation);
 
 }  // namespace rescue::report

@@ -108,10 +108,10 @@ std::string SurvivorName(const etcd::Copy& survivor) {
 }  // namespace
 
 TextLines ToText(const etcd::LogTail& tail) {
-  if (tail.entries == 0) return {};
+  if (tail.may_write == 0) return {};
   TextLines lines;
-  Row(lines, "not counted", "{} only in the WAL; {} might change keys",
-      Plural(tail.entries, "# entry that exists", "# entries that exist"), tail.may_write);
+  Row(lines, "not counted", "up to {} only in the WAL",
+      Plural(tail.may_write, "# write that is", "# writes that are"));
   return lines;
 }
 
@@ -177,9 +177,10 @@ void ForEachLine(const etcd::KeyListing& range, const std::function<void(std::st
                                 ? Plural(range.matching, "# key", "# keys")
                                 : fmt::format("the first {} of {}", range.keys.size(),
                                               Plural(range.matching, "# key", "# keys"));
-  line(fmt::format("{} at revision {}; the history covers revisions {} to {}", count,
-                   range.revision, std::max<std::uint64_t>(range.compact_revision, 1),
-                   range.latest_revision));
+  const std::string summary =
+      fmt::format("{} at revision {}; the history covers revisions {} to {}", count, range.revision,
+                  std::max<std::uint64_t>(range.compact_revision, 1), range.latest_revision);
+  std::ranges::for_each(Wrapped(summary, kTextColumns), line);
 }
 
 TextLines ToText(const etcd::Usage& usage) {
@@ -270,15 +271,15 @@ TextLines Brief(const etcd::Comparison& comparison, bool lists_keys) {
   List(lines, "warning", comparison.warnings);
   std::vector<etcd::Choice> choices = etcd::ListChoices(comparison);
   if (!lists_keys) OfferListsOfKeys(comparison, choices);
-  TextLines texts;
+  std::vector<std::string> texts;
   for (const etcd::Choice& choice : choices) texts.push_back(choice.text);
   List(lines, "choice", texts);
   for (const std::size_t kept : lists_keys ? comparison.ranking : std::vector<std::size_t>()) {
     const bool is_choice = choices.empty() || compat::Contains(choices, kept, &etcd::Choice::kept);
-    const TextLines keys = is_choice ? etcd::ListLostKeys(comparison, kept) : TextLines();
+    const auto keys = is_choice ? etcd::ListLostKeys(comparison, kept) : std::vector<std::string>();
     if (keys.empty()) continue;
     Row(lines, "keeping", "{}", comparison.survivors[kept].label);
-    for (const std::string& key : keys) lines.push_back("  " + key);
+    for (const std::string& key : keys) lines.emplace_back("  ", key);
   }
   return lines;
 }

@@ -2,6 +2,8 @@
 
 #include <ranges>
 
+#include "rescue/repair/report/disk_preparation.h"
+
 namespace rescue::report {
 namespace {
 
@@ -70,9 +72,7 @@ constexpr ImageHint kImageHints[] = {
     {"rollback-failed restore-failed unfinished-journal", kReplace,
      "reboot this VM, and undo the interrupted rescue in the wizard. If that fails too, do the "
      "same on a copy of the disk"},
-    {"no-space", kReplace,
-     "attach the disk to a Linux VM that has a shell, and make room there (see \"A full disk\" in "
-     "the manual)"},
+    {"no-space", kReplace, kMakeRoomByHand},
     {"lvm lvm-incomplete raid-half", kReplace,
      "attach all disks of the volume group or of the array"},
     {"lvm-doubled", kReplace, "detach one of the two copies"},

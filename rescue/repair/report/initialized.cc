@@ -60,15 +60,14 @@ nlohmann::json ToJson(const Initialized& done) {
   return document;
 }
 
-std::vector<std::string> ToText(const Initialized& done) {
+TextLines ToText(const Initialized& done) {
   const DirectoryVerdict& verdict = done.found;
   TextLines lines;
   Row(lines, "directory", "{} (etcdbrctl calls this {})", Describe(verdict.state),
       EtcdbrctlName(verdict.state));
   if (!verdict.reason.empty()) Row(lines, "because", "{}", verdict.reason);
   if (verdict.survivor) {
-    Row(lines, "revision", "{} in the database, and up to {} more in the WAL",
-        verdict.survivor->backend, verdict.survivor->log_only);
+    Row(lines, "revision", "{}", Describe(*verdict.survivor));
   }
   if (verdict.backup.revision > 0) {
     Row(lines, "compared", "with the {}", Describe(verdict.backup, std::time(nullptr)));
@@ -80,7 +79,7 @@ std::vector<std::string> ToText(const Initialized& done) {
     Row(lines, "afterwards", "{}", SnapshotAdvice(done.change->host));
   lines.emplace_back();
   const Command command = done.is_applied ? Command::kApply : Command::kPlan;
-  for (auto& line : ToText(Answer(command, *done.change))) lines.push_back(std::move(line));
+  for (auto& line : LayOut(Answer(command, *done.change))) lines.push_back(std::move(line));
   return lines;
 }
 

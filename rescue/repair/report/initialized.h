@@ -6,6 +6,7 @@
 
 #include "rescue/common/base/base.h"
 #include "rescue/repair/report/backups_text.h"
+#include "rescue/repair/report/lines.h"
 #include "rescue/repair/report/outcome.h"
 
 namespace rescue::report {
@@ -45,6 +46,6 @@ struct Initialized {
 };
 
 nlohmann::json ToJson(const Initialized& done);
-std::vector<std::string> ToText(const Initialized& done);
+TextLines ToText(const Initialized& done);
 
 }  // namespace rescue::report

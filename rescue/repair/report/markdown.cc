@@ -72,14 +72,14 @@ std::string PlaceOf(const json& document) {
   return place;
 }
 
-void AddParagraph(TextLines& page, std::string_view text) {
-  Gap(page);
+void AddParagraph(std::vector<std::string>& page, std::string_view text) {
+  if (!page.empty()) page.emplace_back();
   std::ranges::move(Wrapped(text, kPageWidth), std::back_inserter(page));
 }
 
 // What follows its first line is to be typed, and stays as it is.
-void AddStep(TextLines& page, std::size_t number, std::string_view step) {
-  if (number == 1) Gap(page);
+void AddStep(std::vector<std::string>& page, std::size_t number, std::string_view step) {
+  if (number == 1) page.emplace_back();
   const std::size_t end = std::min(step.find('\n'), step.size());
   std::string mark = fmt::format("{}. ", number);
   for (const std::string& line : Wrapped(step.substr(0, end), kPageWidth - 3)) {
@@ -155,7 +155,7 @@ std::string Page(const KeptReport& report, bool runs, bool is_done) {
   }
   if (!At(document, "/applied").is_object() || !At(document, "/plan").is_object()) return {};
   const std::string survivor = Survivor(document);
-  TextLines page;
+  std::vector<std::string> page;
   AddParagraph(page, fmt::format("# etcd was rescued on {}", survivor));
   AddParagraph(
       page,

@@ -149,7 +149,8 @@ struct Verified : Applied {};
 
 struct Undone {
   std::optional<edit::UndoOutcome> undone;
-  bool keeps_zeros = false;  // in place of sectors that had failed their integrity check
+  bool keeps_zeros = false;       // in place of sectors that had failed their integrity check
+  std::size_t deleted_files = 0;  // that the rescue deleted to make room, according to its report
 };
 
 struct Diagnosed {

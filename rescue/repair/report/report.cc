@@ -136,6 +136,7 @@ void DescribeLog(const etcd::Findings& findings, std::vector<AnswerLine>& lines)
   for (const auto& [kind, count] : findings.tail.requests) {
     requests += fmt::format("{}{} {}", requests.empty() ? "" : ", ", count, etcd::Name(kind));
   }
+  if (findings.tail.entries == 0) return;
   Row(lines, "only in WAL", "{}{}{}", Plural(findings.tail.entries, "# entry", "# entries"),
       requests.empty() ? "" : fmt::format(" ({})", requests),
       findings.tail.above_commit == 0
@@ -236,7 +237,7 @@ void DescribeResult(const Outcome& outcome, std::vector<AnswerLine>& lines) {
         FormatSize(outcome.applied->data_bytes), FormatSize(outcome.applied->journal_bytes));
     Row(lines, "undo", "journal {} in {}", outcome.applied->journal_name, outcome.journal_path);
   }
-  if (outcome.built && outcome.applied) {
+  if (outcome.built && outcome.applied && outcome.built->applied > 0) {
     Row(lines, "restored",
         "revision {}: the full snapshot had revision {}, and delta snapshots added {}",
         outcome.built->revision, outcome.built->base_revision,
@@ -392,7 +393,8 @@ Outcome AfterFailure(Outcome outcome) {
 
 std::vector<AnswerLine> Details(const Outcome& outcome) {
   std::vector<AnswerLine> lines;
-  if (outcome.disk) lines = Details(*outcome.disk);
+  const bool is_written = compat::Contains(outcome.stages, Stage::kApply, &StageTime::stage);
+  if (outcome.disk) lines = Details(*outcome.disk, is_written);
   for (const auto describe :
        {DescribeNode, DescribeFindings, DescribeAdvice, DescribePlan, DescribeResult}) {
     describe(outcome, lines);
@@ -404,15 +406,15 @@ std::vector<AnswerLine> Details(const Outcome& outcome) {
   return lines;
 }
 
-std::vector<std::string> ToText(const Outcome& outcome) {
+TextLines ToText(const Outcome& outcome) {
   TextLines text;
   for (const AnswerLine& line : Details(outcome)) Add(text, line);
   return text;
 }
 
-std::vector<std::string> ToText(const Error& error) {
-  std::vector<std::string> lines = {"error: " + Escaped(error.message)};
-  if (!error.hint.empty()) lines.push_back("  what next: " + error.hint);
+TextLines ToText(const Error& error) {
+  TextLines lines = {TextLine("error: ", error.message)};
+  if (!error.hint.empty()) lines.emplace_back("  what next: ", error.hint);
   return lines;
 }
 

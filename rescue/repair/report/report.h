@@ -27,9 +27,9 @@ void AddKeys(const Outcome& outcome, nlohmann::json& document, std::size_t membe
 Outcome AfterFailure(Outcome outcome);
 // The full report, as values and in columns.
 std::vector<AnswerLine> Details(const Outcome& outcome);
-std::vector<std::string> ToText(const Outcome& outcome);
+TextLines ToText(const Outcome& outcome);
 // "error: ...", and the hint below.
-std::vector<std::string> ToText(const Error& error);
+TextLines ToText(const Error& error);
 
 // "0001.journal" -> "0001.report".
 std::string ReportStem(const std::string& journal_name);

@@ -7,8 +7,9 @@ namespace rescue::report {
 void SaySteps(std::string label, const Steps& steps, std::vector<AnswerLine>& lines) {
   const std::vector<StepLine> rendered = Render(steps);
   auto line = rendered.begin();
-  const auto say = [&](bool stays_whole) {
-    lines.push_back({std::exchange(label, ""), (line++)->text, stays_whole});
+  const auto say = [&](bool is_step) {
+    lines.push_back(
+        {.label = std::exchange(label, ""), .text = (line++)->text, .is_step = is_step});
   };
   for (std::size_t i = 0; i < steps.size(); ++i) {
     if (steps[i].command.empty()) {

@@ -5,6 +5,7 @@
 #include "rescue/repair/report/image_hints.h"
 #include "rescue/repair/report/report.h"
 #include "rescue/repair/rpc/console_rights.h"
+#include "rescue/repair/rpc/proposal.h"
 #include "rescue/unlock/secret/age.h"
 
 namespace rescue::rpc {
@@ -366,6 +367,7 @@ Answer Service::Do(const session::Request& request, session::Observer& observer)
   Status status = NotCancelled(hooks_.job.run(request, observer, outcome));
   if (!status && hooks_.job.is_in_image) status = Fail(report::ForRescueImage(status.error()));
   json result = report::ToJson(request.command, outcome, status);
+  if (request.command == Command::kPlan) result["proposal"] = MakeProposal(outcome, status);
   if (!status) {
     return std::unexpected<RpcError>(
         RpcError{static_cast<int>(status.error().kind), status.error(), std::move(result)});
@@ -444,9 +446,8 @@ void Service::Finish(const unattended::JobEnd& end, json report) {
             {"refuses_writes", end.refuses_writes},
             {"report", std::move(report)}};
   if (!job_call_.is_null()) final_["call"] = job_call_;
-  // No other console shows the next steps to the client's operator.
-  if (hooks_.shares_console && end.status && end.outcome.plan) {
-    final_["summary"] = unattended::SummaryLines(end);
+  if (end.status && end.outcome.plan) {
+    final_["summary"] = FormatForClient(unattended::SummaryLines(end));
   }
   if (!end.status) {
     final_["error"] = ErrorData(end.status.error());

@@ -53,11 +53,6 @@ bool IsOnSameDrive(const disk::FoundDisk& own, const disk::FoundDisk& other) {
   return beside && compat::Contains(*beside, other.path, &disk::FoundDisk::path);
 }
 
-// Constellation's nodes never share a cluster with other nodes, and a drive belongs to one node.
-bool MayBeAnotherMember(const disk::FoundDisk& own, const disk::FoundDisk& locked) {
-  return own.has_state_token == locked.has_state_token && !IsOnSameDrive(own, locked);
-}
-
 // "cp-1 on /dev/vdc has 330 writes", or "/dev/vdc was not compared (it is locked)".
 std::string DescribeSize(const etcd::Comparison& comparison, std::size_t position) {
   const etcd::Copy& copy = comparison.survivors[position];
@@ -161,6 +156,32 @@ void StateLosses(const std::vector<GivenUp>& losses, etcd::Plan& plan) {
   }
 }
 
+std::string Describe(Ignored reason, std::string_view path) {
+  return fmt::format(
+      "{} {}", path,
+      WordFor(reason, {"is ignored: its node never joined the cluster",
+                       "belongs to another cluster: the master secret does not unlock it",
+                       "was not read, and is not the disk of another member"}));
+}
+
+std::optional<Ignored> JudgeUnreadDisk(const disk::FoundDisk& own, const disk::FoundDisk& other,
+                                       const Error& error, const secret::Secret* secret,
+                                       disk::UnlockCache& cache) {
+  // The token is not authenticated, so it counts only if the disk also stays locked.
+  if (other.has_never_joined && error.kind == ErrorKind::kCannotUnlock)
+    return Ignored::kNeverJoined;
+  // Constellation's nodes never share a cluster with other nodes, and a drive belongs to one node.
+  if (own.has_state_token != other.has_state_token || IsOnSameDrive(own, other))
+    return Ignored::kNoMember;
+  // Constellation derives the keys of all disks of a cluster from one master secret.
+  const bool is_master_secret =
+      secret != nullptr && std::holds_alternative<secret::MasterSecret>(*secret);
+  if (own.has_state_token && is_master_secret && error.code == "wrong-secret")
+    cache.NoteOtherCluster(own.luks_uuid, other.luks_uuid);
+  if (cache.IsOtherCluster(own.luks_uuid, other.luks_uuid)) return Ignored::kOtherCluster;
+  return std::nullopt;
+}
+
 AttachedDisks::AttachedDisks(const Context& context)
     : context_(context), request_(context.request) {
   DiskRequest& disk = *request_.disk;
@@ -186,10 +207,9 @@ Status AttachedDisks::Compare(const disk::FoundDisk& own, std::vector<std::strin
     secret_.reset();
     return {};
   }
-  has_master_secret_ = own.has_state_token && secret_ && *secret_ &&
-                       std::holds_alternative<secret::MasterSecret>(**secret_);
+  const secret::Secret* const own_secret = secret_ && *secret_ ? &**secret_ : nullptr;
   ASSIGN_OR_RETURN(const auto others, FindOtherDisks(own));
-  for (const disk::FoundDisk& other : others) ReadOtherDisk(own, other, warnings);
+  for (const disk::FoundDisk& other : others) ReadOtherDisk(own, other, own_secret, warnings);
   const bool is_compared = plans && !copies_.others.empty();
   if (is_compared) {
     Request inspection = request_;
@@ -203,6 +223,7 @@ Status AttachedDisks::Compare(const disk::FoundDisk& own, std::vector<std::strin
 }
 
 void AttachedDisks::ReadOtherDisk(const disk::FoundDisk& own, const disk::FoundDisk& other,
+                                  const secret::Secret* own_secret,
                                   std::vector<std::string>& warnings) {
   auto found = InspectDisk(RequestForOtherDisk(request_, other));
   if (found) {
@@ -210,17 +231,12 @@ void AttachedDisks::ReadOtherDisk(const disk::FoundDisk& own, const disk::FoundD
     return;
   }
   const Error& error = found.error();
-  if (MeansNoData(error) || !MayBeAnotherMember(own, other)) return;
-  // Constellation derives the keys of all disks of a cluster from one master secret.
-  disk::UnlockCache& cache = *request_.disk->unlocked;
-  if (has_master_secret_ && error.code == "wrong-secret") {
-    cache.NoteOtherCluster(own.luks_uuid, other.luks_uuid);
-  }
-  if (cache.IsOtherCluster(own.luks_uuid, other.luks_uuid)) {
-    warnings.push_back(fmt::format(
-        "{} belongs to another cluster: the master secret does not unlock it", other.path));
-  } else {
+  if (MeansNoData(error)) return;
+  const auto ignored = JudgeUnreadDisk(own, other, error, own_secret, *request_.disk->unlocked);
+  if (!ignored) {
     copies_.others.emplace_back().data = UnreadablePlace(other.path, error);
+  } else if (*ignored != Ignored::kNoMember) {
+    warnings.push_back(Describe(*ignored, other.path));
   }
 }
 

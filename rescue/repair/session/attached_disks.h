@@ -25,6 +25,18 @@ Status RefuseLosses(const std::vector<GivenUp>& losses);
 // Adds the losses to the plan, unless it already states them. Pure.
 void StateLosses(const std::vector<GivenUp>& losses, etcd::Plan& plan);
 
+// Why a disk that could not be read has no writes of the cluster.
+enum class Ignored { kNeverJoined, kOtherCluster, kNoMember };
+// "/dev/sdc is ignored: its node never joined the cluster"
+std::string Describe(Ignored reason, std::string_view path);
+
+// Decides, for jobs and for the wizard, about the disk `other`, which failed to open with `error`.
+// Returns nothing if it may have writes that `own` lacks. `secret` has just unlocked `own`, and was
+// tried on `other`. If it is null, `cache` knows what earlier secrets have shown.
+std::optional<Ignored> JudgeUnreadDisk(const disk::FoundDisk& own, const disk::FoundDisk& other,
+                                       const Error& error, const secret::Secret* secret,
+                                       disk::UnlockCache& cache);
+
 // The comparison during one run. It does nothing without DiskRequest::compares_attached.
 class AttachedDisks {
  public:
@@ -44,14 +56,13 @@ class AttachedDisks {
  private:
   Result<secret::Secret> ReadSecretOnce();
   void ReadOtherDisk(const disk::FoundDisk& own, const disk::FoundDisk& other,
-                     std::vector<std::string>& warnings);
+                     const secret::Secret* own_secret, std::vector<std::string>& warnings);
   Status Judge(const std::optional<backup::Moment>& backup);
 
   const Context context_;
   Request request_;
   disk::UnlockCache keys_;  // if the interface keeps none
   std::optional<Result<secret::Secret>> secret_;
-  bool has_master_secret_ = false;  // that has unlocked the run's own disk
   AttachedCopies copies_;
   std::vector<GivenUp> losses_;
 };

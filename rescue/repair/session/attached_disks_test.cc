@@ -80,5 +80,30 @@ TEST_CASE("ABackupIsRefusedOnlyBesideADiskThatMayHaveOtherWrites") {
             .message.contains("an unknown number"));
 }
 
+TEST_CASE("OnlyProofLetsALockedDiskBeIgnored") {
+  const auto state_disk = [](const std::string& name) {
+    disk::FoundDisk disk;
+    disk.path = "/absent/" + name;
+    disk.luks_uuid = name;
+    disk.has_state_token = true;
+    return disk;
+  };
+  const disk::FoundDisk own = state_disk("own");
+  disk::FoundDisk other = state_disk("other");
+  const Error locked(ErrorKind::kCannotUnlock, "wrong-secret", "");
+  const secret::Secret passphrase = secret::Passphrase{};
+  const secret::Secret master = secret::MasterSecret{};
+  disk::UnlockCache cache;
+  CHECK_FALSE(JudgeUnreadDisk(own, other, locked, &passphrase, cache));
+  CHECK(JudgeUnreadDisk(own, other, locked, &master, cache) == Ignored::kOtherCluster);
+  CHECK(JudgeUnreadDisk(own, other, locked, nullptr, cache) == Ignored::kOtherCluster);
+
+  cache.Clear();
+  other.has_never_joined = true;
+  CHECK(JudgeUnreadDisk(own, other, locked, &passphrase, cache) == Ignored::kNeverJoined);
+  // The secret has unlocked this one, so its token is wrong.
+  CHECK_FALSE(JudgeUnreadDisk(own, other, {ErrorKind::kDataDamaged, "io", ""}, &master, cache));
+}
+
 }  // namespace
 }  // namespace rescue::session::attached_disks_test

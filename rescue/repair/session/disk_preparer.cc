@@ -121,7 +121,7 @@ Error DiskPreparer::Explain(const datadir::Target& target, Error error) const {
   const auto full =
       error.code == "no-space" && space_.as_found() ? space_.FindShortage(target) : std::nullopt;
   if (!full) return error;
-  error.message += "; " + report::Describe(*full);
+  error.message = report::Describe(*full);
   error.hint = report::DescribeWayToMakeRoom(*full);
   if (full->disposable_files > 0) error.retry = {{"--remove-disposable"}};
   return error;

@@ -245,13 +245,13 @@ Result<std::string> FromElsewhere::Plan(const Context& context, Place& place, Pl
     const std::string inside = ShellWord(fmt::format(
         "{}/{}", target.volume == nullptr ? target.name : "/" + target.node->layout.data_directory,
         etcd::kLogDirectory));
-    return Fail(
-        ErrorKind::kRefused, "log-elsewhere",
-        fmt::format("cannot restore a backup: the WAL is outside the data directory, in {}",
-                    target.places.log_path),
-        fmt::format("copy the WAL into the data directory: mkdir -p {0} && cp -a {1}/. {0}/; then "
-                    "remove --wal-dir from etcd's configuration and run this command again",
-                    inside, ShellWord(target.places.log_path)));
+    return Fail(ErrorKind::kRefused, "log-elsewhere",
+                fmt::format("cannot restore a backup: the WAL is outside the data directory, in {}",
+                            target.places.log_path),
+                Offer("copy the WAL into the data directory: {}; then remove --wal-dir from etcd's "
+                      "configuration and run this command again",
+                      AsCommand(fmt::format("mkdir -p {0} && cp -a {1}/. {0}/", inside,
+                                            ShellWord(target.places.log_path)))));
   }
   const auto& findings = result.findings;
   const etcd::Findings* const old = findings.get();

@@ -3,6 +3,7 @@
 #include "rescue/etcd/inspect/zeroed_sectors.h"
 #include "rescue/repair/datadir/interrupted_apply.h"
 #include "rescue/repair/report/answer.h"
+#include "rescue/repair/report/markdown.h"
 #include "rescue/repair/report/report.h"
 #include "rescue/repair/session/stages.h"
 
@@ -29,17 +30,25 @@ Result<edit::UndoOutcome> UndoEdits(const datadir::Target& target) {
   return Fail(std::move(error));
 }
 
+std::size_t CountDeletedFiles(const datadir::JournalPlace& journal) {
+  const nlohmann::json::json_pointer deleted("/disk/preparation/deleted");
+  const auto kept =
+      report::ReadKeptReport(*journal.files, journal.directory).value_or(std::nullopt);
+  return kept && kept->document.contains(deleted) ? kept->document.at(deleted).size() : 0;
+}
+
 Status RollBack(const Instance& instance) {
   const datadir::Target& target = instance.target();
   return instance.context.Do(Stage::kUndo, [&]() -> Result<std::string> {
+    const std::size_t deleted_files = CountDeletedFiles(target.journal);
     ASSIGN_OR_RETURN(const auto starts, datadir::PlanRevertingStarts(target));
     RETURN_IF_ERROR(edit::Revert(*target.data, starts.edits));
     ASSIGN_OR_RETURN(const auto undone, starts.outcome ? *starts.outcome : UndoEdits(target));
     report::RemoveReport(*target.journal.files, target.journal.directory, undone);
-    instance.context.Publish(report::Undone{undone, etcd::WithZeroedSectors(*target.data).any()});
+    instance.context.Publish(
+        report::Undone{undone, etcd::WithZeroedSectors(*target.data).any(), deleted_files});
     RETURN_IF_ERROR(ReadJournals(instance));
-    return fmt::format("edits rolled back: {}; all changed files are back in their original state",
-                       undone.edits_undone);
+    return fmt::format("edits rolled back: {}", undone.edits_undone);
   });
 }
 

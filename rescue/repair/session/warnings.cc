@@ -15,7 +15,8 @@ std::string UnfinishedMigration(const datadir::Target& target, const etcd::Findi
   const node::Node& host = target.places.host;
   return fmt::format(
       "{} still exists and has all the data: the migration from SQLite to etcd did not finish ({} "
-      "renames that file after a complete migration). To try again: {}; move {} away; {}",
+      "renames that file after a complete migration). To try again: `{}`; move {} away; then run: "
+      "{}",
       target.node->layout.sqlite, host.kind->name, node::StopCommand(host).InProse(), target.name,
       node::HowToStart(host).command.shell);
 }

@@ -326,7 +326,7 @@ class SecretReader {
       return Fail(
           ErrorKind::kUsage, "bad-store-secret",
           "the credentials file is a Kubernetes List that does not contain exactly one Secret",
-          "export a single Secret with kubectl get secret NAME -o json");
+          "export a single Secret with `kubectl get secret NAME -o json`");
     }
     if (kind != "Secret") return TakeFields("", document);
     Fields files;
@@ -531,22 +531,24 @@ std::string NeedsElse(const Fields& fields) {
 
 Prose HintFor(const Access& access) {
   if (access.scheme == "s3") {
-    return Offer(
-        "aws configure export-credentials > key.json[; then use <--store-secret> key.json]");
+    return Offer("{}[; then use <--store-secret> key.json]",
+                 AsCommand("aws configure export-credentials > key.json"));
   }
   if (access.scheme == "gs") {
-    return Offer(
-        "gcloud auth print-access-token > accessToken[; then use <--store-secret> accessToken]");
+    return Offer("{}[; then use <--store-secret> accessToken]",
+                 AsCommand("gcloud auth print-access-token > accessToken"));
   }
   if (access.scheme == "swift") {
-    return "set OS_AUTH_URL and run export OS_TOKEN=$(openstack token issue -f value -c id)";
+    return "set OS_AUTH_URL and run: export OS_TOKEN=$(openstack token issue -f value -c id)";
   }
   if (access.scheme == "abs") {
     return Offer(
-        "az storage container generate-sas --account-name ACCOUNT -n {} --permissions rlt --expiry "
-        "DATE --auth-mode login --as-user -o tsv > sasToken[; then use <--store-secret> sasToken "
-        "<--store-endpoint> https://ACCOUNT.blob.core.windows.net]",
-        access.bucket);
+        "{}[; then use <--store-secret> sasToken <--store-endpoint> "
+        "https://ACCOUNT.blob.core.windows.net]",
+        AsCommand(fmt::format(
+            "az storage container generate-sas --account-name ACCOUNT -n {} --permissions rlt "
+            "--expiry DATE --auth-mode login --as-user -o tsv > sasToken",
+            access.bucket)));
   }
   return Offer(
       "[set <--store-secret> to the directory where the backup job's Secret is mounted, or to the "

@@ -154,7 +154,7 @@ Status SealOnly(const Job& job, const JobHooks& hooks, JobEnd& end) {
   return {};
 }
 
-void AddReportPart(std::vector<std::string>& lines, const std::vector<std::string>& part) {
+void AddReportPart(report::TextLines& lines, const report::TextLines& part) {
   if (!lines.empty() && !part.empty()) lines.emplace_back();
   lines.insert(lines.end(), part.begin(), part.end());
 }
@@ -163,13 +163,13 @@ Outcome OutcomeToReport(const JobEnd& end) {
   return end.status ? end.outcome : report::AfterFailure(end.outcome);
 }
 
-std::vector<std::string> JobAnswerLines(const JobEnd& end) {
+report::TextLines JobAnswerLines(const JobEnd& end) {
   const Outcome outcome = OutcomeToReport(end);
   if (!end.status && !outcome.plan) return {};
-  return report::ToText(report::Answer(Command::kApply, outcome));
+  return report::LayOut(report::Answer(Command::kApply, outcome));
 }
 
-std::vector<std::string> JobFailureLines(const JobEnd& end) {
+report::TextLines JobFailureLines(const JobEnd& end) {
   if (end.status || !end.outcome.disk) return {};
   return {end.began_writing ? "The job failed after it had begun to write; see the error below."
                             : "Not rescued; the disk is unchanged."};
@@ -177,18 +177,18 @@ std::vector<std::string> JobFailureLines(const JobEnd& end) {
 
 }  // namespace
 
-std::vector<std::string> DetailLines(const JobEnd& end) { return ToText(OutcomeToReport(end)); }
+report::TextLines DetailLines(const JobEnd& end) { return ToText(OutcomeToReport(end)); }
 
-std::vector<std::string> SummaryLines(const JobEnd& end) {
-  std::vector<std::string> lines = JobAnswerLines(end);
+report::TextLines SummaryLines(const JobEnd& end) {
+  report::TextLines lines = JobAnswerLines(end);
   AddReportPart(lines, JobFailureLines(end));
-  for (const std::string& warning : end.warnings) lines.push_back("warning: " + warning);
+  for (const std::string& warning : end.warnings) lines.emplace_back("warning: ", warning);
   if (!end.status) std::ranges::move(report::ToText(end.status.error()), std::back_inserter(lines));
   return lines;
 }
 
-std::vector<std::string> ReportLines(const JobEnd& end) {
-  std::vector<std::string> lines = JobAnswerLines(end);
+report::TextLines ReportLines(const JobEnd& end) {
+  report::TextLines lines = JobAnswerLines(end);
   AddReportPart(lines, DetailLines(end));
   AddReportPart(lines, JobFailureLines(end));
   return lines;

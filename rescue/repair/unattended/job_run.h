@@ -2,6 +2,7 @@
 #pragma once
 
 #include "rescue/common/base/base.h"
+#include "rescue/repair/report/lines.h"
 #include "rescue/repair/session/pipeline.h"
 #include "rescue/repair/unattended/job.h"
 
@@ -43,10 +44,10 @@ struct JobEnd {
 };
 
 // The report for people. That of a failed job never says that the disk is safe to boot.
-std::vector<std::string> ReportLines(const JobEnd& end);
+report::TextLines ReportLines(const JobEnd& end);
 // Its two parts, for a console, where the summary (safe to boot, next steps) has to come last.
-std::vector<std::string> DetailLines(const JobEnd& end);
-std::vector<std::string> SummaryLines(const JobEnd& end);
+report::TextLines DetailLines(const JobEnd& end);
+report::TextLines SummaryLines(const JobEnd& end);
 
 // Renders each option as the job's field, if there is one for it.
 std::string ForJob(const Prose& hint);

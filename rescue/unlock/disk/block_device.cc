@@ -26,7 +26,7 @@ std::unexpected<Error> InUse(const std::string& path, const std::string& by, con
 
 // Who has it open says no more than that.
 std::string WayToSee(const std::string& path) {
-  return fmt::format("stop the process that uses the disk (find it with fuser -v {})",
+  return fmt::format("stop the process that uses the disk (find it with `fuser -v {}`)",
                      ShellWord(path));
 }
 
@@ -48,7 +48,7 @@ void FindUser(const std::string& name, const std::string& path, const SystemPath
     state.way = *target == "/" ? Offer(
                                      "this machine runs from the specified disk[: omit <--disk> to "
                                      "work on the local etcd]")
-                               : Offer("umount {}", ShellWord(*target));
+                               : AsCommand("umount " + ShellWord(*target));
     return;
   }
   if (IsSwap(state.device, system)) {
@@ -67,8 +67,8 @@ void FindUser(const std::string& name, const std::string& path, const SystemPath
     if (owner != 0) {
       state.way = fmt::format("wait for {} to finish", host::ProcessName(owner));
     } else if (!mapping.empty()) {
-      state.way = fmt::format("{} {}", is_crypt ? "cryptsetup close" : "dmsetup remove",
-                              ShellWord(mapping));
+      state.way = AsCommand(fmt::format("{} {}", is_crypt ? "cryptsetup close" : "dmsetup remove",
+                                        ShellWord(mapping)));
     } else {
       state.way =
           holder.starts_with("md") ? "mdadm --stop /dev/" + holder : WayToSee("/dev/" + holder);
@@ -120,7 +120,7 @@ std::unexpected<Error> NoLoop(const std::string& name, std::string_view step) {
   return Fail(
       ErrorKind::kRefused, "no-loop-device",
       fmt::format("cannot open {} as a loop device: {}: {}", name, step, std::strerror(errno)),
-      "run as root, and load the kernel's loop driver (modprobe loop)");
+      "run as root, and load the kernel's loop driver (`modprobe loop`)");
 }
 
 }  // namespace
@@ -167,7 +167,7 @@ Result<UniqueFd> OpenUnused(const std::string& path, bool writable) {
   if (writable && state.read_only) {
     return Fail(ErrorKind::kRefused, "disk-read-only",
                 fmt::format("cannot open {} for writing: the disk is read-only", path),
-                "attach the disk read-write (check with blockdev --getro); inspect and plan also "
+                "attach the disk read-write (check with `blockdev --getro`); inspect and plan also "
                 "work on a read-only disk");
   }
   const std::string writer = host::WriterOf(state.device, state.inode);
@@ -233,8 +233,9 @@ Status LoopDevice::Detach() {
   return Fail(
       ErrorKind::kOther, "not-sealed",
       fmt::format("cannot detach {}: another process still has it open", path_),
-      fmt::format("stop the process that has the device open (fuser -v {}), then run losetup -d {}",
-                  path_, path_));
+      fmt::format(
+          "stop the process that has the device open (`fuser -v {}`), then run `losetup -d {}`",
+          path_, path_));
 }
 
 }  // namespace rescue::disk

@@ -124,8 +124,8 @@ void LookForRest(int fd, Content& content) {
   if (repair.empty()) return;
   const std::string name = content.word.substr(content.word.find('_') + 1);
   content.why = fmt::format("the start of the {} file system is corrupt", name);
-  content.next =
-      fmt::format("copy the disk first; then run {}, and run this command again", repair);
+  content.next = Offer("copy the disk first; then run {}, and run this command again",
+                       AsCommand(std::string(repair)));
 }
 
 // Everything but LUKS2.
@@ -139,8 +139,8 @@ void LookForOthers(int fd, Content& content) {
     if (found != std::end(kWrapped)) {
       content.word = found->word;
       if (!found->unpack.empty()) {
-        content.next =
-            Offer("unpack the file with {}[, then pass the result to <--disk>]", found->unpack);
+        content.next = Offer("unpack the file with {}[, then pass the result to <--disk>]",
+                             AsCommand(std::string(found->unpack)));
       }
     }
     if (content.word.empty()) LookForRest(fd, content);
@@ -167,7 +167,7 @@ void LookForOthers(int fd, Content& content) {
 
 void FillIn(Prose& hint, std::string_view word, const std::string& by) {
   std::vector<Prose::Piece> pieces = hint.pieces();
-  for (auto& [text, is_option, needs_options] : pieces) {
+  for (auto& [text, is_option, needs_options, is_command] : pieces) {
     // In "--disk DEVICE", only the reader knows which device is meant.
     if (is_option) continue;
     for (std::size_t at = 0; (at = text.find(word, at)) != std::string::npos; at += by.size()) {

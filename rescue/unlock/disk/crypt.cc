@@ -268,8 +268,8 @@ Status CheckedHeader::Deactivate(const std::string& name) {
   if (code >= 0 || code == -ENODEV) return {};
   return Fail(ErrorKind::kOther, "not-sealed",
               fmt::format("cannot close {}: {}", name, Complaint(code)),
-              fmt::format("find the process that uses the device (fuser -v {}) and stop it, then "
-                          "run cryptsetup close {}",
+              fmt::format("find the process that uses the device (`fuser -v {}`) and stop it, then "
+                          "run `cryptsetup close {}`",
                           MappingPath(name), name));
 }
 
@@ -303,7 +303,7 @@ Result<Unlocked> UnlockKey(const Header& header, std::span<const secret::DiskKey
   return Fail(
       ErrorKind::kCannotUnlock, "unlock-failed",
       fmt::format("cannot unlock disk {}: {} ({} tried)", header.uuid, trouble.failure, tried),
-      "try the secret on another Linux machine with cryptsetup open --test-passphrase; if that "
+      "try the secret on another Linux machine with `cryptsetup open --test-passphrase`; if that "
       "fails too, restore a backup of the LUKS2 header on a copy of the disk");
 }
 

@@ -133,10 +133,11 @@ Result<LoopDevice> MakeStore(std::uint64_t size) {
 Status CheckDeviceMapper() {
   const auto task = NewTask(DM_DEVICE_VERSION, nullptr);
   if (task && dm_task_run(task->get()) == 1) return {};
-  return Fail(ErrorKind::kRefused, "no-device-mapper",
-              fmt::format("cannot access the kernel's device-mapper: {}", device_mapper_complaint),
-              "run modprobe dm-mod, and run this command as root; if device-mapper is unavailable, "
-              "as in most containers, attach the disk to another machine or boot the rescue image");
+  return Fail(
+      ErrorKind::kRefused, "no-device-mapper",
+      fmt::format("cannot access the kernel's device-mapper: {}", device_mapper_complaint),
+      "run `modprobe dm-mod`, and run this command as root; if device-mapper is unavailable, "
+      "as in most containers, attach the disk to another machine or boot the rescue image");
 }
 
 Result<std::string> CreateMapping(const std::string& name, const std::vector<MappingLine>& table) {

@@ -35,8 +35,9 @@ struct FoundDisk {
   bool is_candidate = false;
   // Its node had an etcd here, but member/ is gone. It is no candidate, but can take a backup.
   bool is_emptied = false;
-  bool has_state_token = false;  // a token of type constellation-state-disk, whatever it says
-  std::string why;               // one line: why it is or is not a candidate
+  bool has_state_token = false;   // a token of type constellation-state-disk, whatever it says
+  bool has_never_joined = false;  // That token says that the disk still has its first, random key.
+  std::string why;                // one line: why it is or is not a candidate
   // Why nothing may be written to it as it is, though it can be read, and what changes that.
   std::optional<Error> unwritable;
   // What keeps every machine from starting with it, though all on it can be read and written.

@@ -127,9 +127,9 @@ class Checker {
     if (policy_.profile == Profile::kConstellation) return refusal;
     refusal.error().hint = Offer(
         "etcd-rescue does not support this setting. If the disk was formatted with it, run "
-        "cryptsetup open DEVICE etcd on a Linux machine[, then use <--disk> /dev/mapper/etcd]. "
-        "Otherwise, restore a header backup on a copy of the disk: cryptsetup luksHeaderRestore "
-        "DEVICE --header-backup-file BACKUP");
+        "<$cryptsetup open DEVICE etcd> on a Linux machine[, then use <--disk> /dev/mapper/etcd]. "
+        "Otherwise, restore a header backup on a copy of the disk: <$cryptsetup luksHeaderRestore "
+        "DEVICE --header-backup-file BACKUP>");
     return refusal;
   }
 

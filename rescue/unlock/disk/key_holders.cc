@@ -17,10 +17,11 @@ struct KeyHolder {
 };
 
 constexpr std::string_view kOnTalos =
-    "boot the node, then run this on a machine with talosctl: talosctl -n NODE debug "
+    "boot the node, and on a machine with talosctl, run: talosctl -n NODE debug "
     "etcd-rescue-*.oci.tar --args /etcd-rescue,apply,/host/var/lib/etcd,--yes";
 constexpr std::string_view kWithToken =
-    "plug in the key or card, and run cryptsetup open --token-only DEVICE etcd[; then use <--disk> "
+    "plug in the key or card, and run `cryptsetup open --token-only DEVICE etcd`[; then use "
+    "<--disk> "
     "/dev/mapper/etcd]";
 
 constexpr KeyHolder kHolders[] = {

@@ -205,7 +205,7 @@ Status Unmount(const std::string& mount_point) {
                 fmt::format("cannot unmount {}: {} ({})", mount_point, reason,
                             host::HoldersText(host::HoldersOfMount(mount_point))),
                 fmt::format("before you detach the disk, stop the processes that use it, run "
-                            "umount {}, and remove its mappings (dmsetup remove {}...)",
+                            "`umount {}`, and remove its mappings (`dmsetup remove {}...`)",
                             mount_point, LastName(mount_point)));
   }
   if (::rmdir(mount_point.c_str()) != 0) return FailErrno("remove", mount_point, errno);

@@ -382,6 +382,10 @@ void Judge(Content inside, const std::string& in_use, FoundDisk& disk) {
   disk.content = disk.inside.word;
   disk.luks_uuid = disk.inside.kind == ContentKind::kLuks2 ? disk.inside.uuid : "";
   disk.has_state_token = disk.inside.header && HasStateToken(*disk.inside.header);
+  disk.has_never_joined = disk.has_state_token &&
+                          std::ranges::any_of(disk.inside.header->tokens, [](const Token& token) {
+                            return token.number == 0 && token.initialized == false;
+                          });
   disk.in_use = !in_use.empty();
   disk.why = disk.in_use ? in_use : disk.inside.why;
   disk.is_candidate = !disk.in_use && disk.inside.header;
@@ -393,6 +397,7 @@ void Judge(Content inside, const std::string& in_use, FoundDisk& disk) {
   }
   if (!disk.is_candidate) return;
   disk.why = disk.has_state_token ? "LUKS2 with Constellation's state disk token" : WhatOpens(disk);
+  if (disk.has_never_joined) disk.why += "; its node never joined the cluster";
 }
 
 void NameBy(const Partition& entry, FoundDisk& disk) {

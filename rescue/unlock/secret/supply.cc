@@ -8,6 +8,7 @@
 #include "rescue/common/base/activity.h"
 #include "rescue/common/base/text_encoding.h"
 #include "rescue/common/base/unique_fd.h"
+#include "rescue/common/base/wrap.h"
 #include "rescue/unlock/secret/age.h"
 #include "rescue/unlock/secret/tpm_places.h"
 #include "rescue/unlock/secret/tpm_seal.h"
@@ -42,8 +43,8 @@ Result<SecretBytes> AskAndDecrypt(const SecretSources& sources, std::string_view
         AskOnTerminals(sources.terminals, complaint + prompt, form, sources.when_empty),
         DecryptIfEncrypted);
     if (answer || !IsAgeError(answer.error())) return answer;
-    complaint = fmt::format("\r\nerror: {}\r\n  what next: {}\r\n", answer.error().message,
-                            answer.error().hint);
+    const Prose text = Offer("error: {}; {}", answer.error().message, answer.error().hint);
+    complaint = fmt::format("\r\n{}\r\n", fmt::join(Wrapped(text, kTextColumns), "\r\n"));
   }
 }
 

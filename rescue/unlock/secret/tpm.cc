@@ -197,7 +197,7 @@ Result<TpmHandle> CreateStorageKey(const Tpm& tpm, ESYS_TR hierarchy) {
   if (bare == TPM2_RC_BAD_AUTH || bare == TPM2_RC_AUTH_FAIL) {
     return Fail(ErrorKind::kCannotUnlock, "tpm-hierarchy-password",
                 "cannot create the TPM's storage key: the TPM has an owner password",
-                "remove the owner password (tpm2_changeauth -c owner), or supply the secret "
+                "remove the owner password (`tpm2_changeauth -c owner`), or supply the secret "
                 "without the TPM");
   }
   if (code != TSS2_RC_SUCCESS) return FailTpm("create the TPM's storage key", code);

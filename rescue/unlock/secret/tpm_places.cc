@@ -93,7 +93,7 @@ std::unexpected<Error> FailOwner(std::string_view operation, TSS2_RC code) {
     case TPM2_RC_AUTH_FAIL:
       return Fail(ErrorKind::kCannotUnlock, "tpm-hierarchy-password",
                   fmt::format("cannot {}: the TPM has an owner password", operation),
-                  "remove the owner password (tpm2_changeauth -c owner), or store the sealed "
+                  "remove the owner password (`tpm2_changeauth -c owner`), or store the sealed "
                   "secret in a file");
     case TPM2_RC_NV_SPACE:
       return Fail(

@@ -29,7 +29,8 @@ void ReplayDiagnose(Command& command) {
   AddActions(diagnosis.first().if_yes, command.advice.if_yes);
   const auto permit = causes::MayApply(command.observed, {});
   command.apply = permit ? "allowed" : permit.error().code;
-  command.prints = JoinLines(report::ToText(diagnosis, "etcd-rescue next", /*everything=*/false));
+  command.prints =
+      JoinLines(ToText(report::Answer(diagnosis, "etcd-rescue next", /*everything=*/false)));
 }
 
 void ReplayCompare(Command& command, const Recording& recording) {

@@ -38,7 +38,9 @@ def read(path: str) -> str:
 
 
 def read_rows() -> list[tuple[list[str], str, str]]:
-    rows = re.findall(rf"\{{({JOINED_STRINGS}),\s*(kKeep|kReplace|kElsewhere),\s*({JOINED_STRINGS})\}}", read(TABLE))
+    by_hand = re.search(rf"kMakeRoomByHand =\s*({JOINED_STRINGS})", read("rescue/repair/report/disk_preparation.h"))[1]
+    table = read(TABLE).replace("kMakeRoomByHand", by_hand)
+    rows = re.findall(rf"\{{({JOINED_STRINGS}),\s*(kKeep|kReplace|kElsewhere),\s*({JOINED_STRINGS})\}}", table)
     return [(joined(codes).split(), own, joined(step)) for codes, own, step in rows]
 
 

@@ -88,6 +88,8 @@ step left by_hand /dev/ubda find var/log var/lib/containerd -type f
     check([file["path"] for file in deleted] == [ROTATED_LOG], f"deleted: {deleted}")
     left = sorted(steps["left"].expect(0).out.split())
     check(left == ["var/lib/containerd/image", "var/log/copy.1", "var/log/pods/etcd/etcd/0.log"], f"left: {left}")
+    undone = bench.guest(f"rescue undo undo {DISK} --yes\n", bench.copy(image, "undone.img"))
+    undone["undo"].expect(0, "deleted to make room stays deleted")
     return check_boots(bench, image, steps["apply"])
 
 

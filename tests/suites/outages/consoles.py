@@ -12,7 +12,7 @@ from terminal import Terminal
 CRASH_SECONDS = 2  # An etcd that cannot start has exited by then.
 # How image/guides/nodes.md runs the program on Talos.
 TALOS_LAUNCHER = "talosctl -n {} debug IMAGE --args /etcd-rescue"
-PROMPT = re.compile(r"(?:Go on only if the answer is yes: (?P<question>.*)\n)?"
+PROMPT = re.compile(r"(?:(?P<question>.* must be (?:switched off|lost).*)\n(?:.+\n)?)?This changes(?:.*\n)+?"
                     r"Type (?P<word>\S+) to .* to cancel: ")
 DIAGNOSES = re.compile(r"etcd-rescue (diagnose|inspect .*--json)")
 OBSERVATIONS = "/tmp/observations.json"

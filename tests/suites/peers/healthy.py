@@ -52,7 +52,7 @@ def ready(bench, version):
 
     node.type("touch /root/backup.db")
     mend = worries("backup", "backup.db")
-    node.type(mend.partition(": ")[2])
+    node.type(mend)
     node.type("mv %s/snapshot.db /root/backup.db" % cluster.data)
     for _ in range(2):   # nights
         said = node.type(look + " --textfile figures.prom")

@@ -66,6 +66,22 @@ def back_meanwhile(bench, version):
     return "refused after the word was typed"
 
 
+def members_missing(bench, version):
+    """After a rescue, diagnose and check agree with next that two members are missing."""
+    cluster = people.three_nodes(bench, version, people.PLAIN_NODE)
+    survivor = cluster.leader
+    check("nothing to do" in survivor.type("etcd-rescue diagnose " + cluster.data), "a whole cluster has something to do")
+    for node in cluster.members:
+        node.kill()
+    survivor.type("etcd-rescue apply --yes " + cluster.data)
+    survivor.start()
+    survivor.etcd.wait_ready(60)
+    for verb in ("diagnose", "check"):
+        said = survivor.type(f"etcd-rescue {verb} {cluster.data}")
+        check("only 1 of 3 members" in said and "etcd-rescue next" in said and "nothing to do" not in said, said)
+    return "both name next"
+
+
 def emptied(bench, version):
     """One member has lost its data while the two others serve. Only its manifest still lists them."""
     cluster = people.three_nodes(bench, version, people.KUBEADM_NODE)
@@ -137,5 +153,6 @@ def asks_nobody(bench):
 def groups():
     return [{"%s-%s" % (name, version): functools.partial(case, version=version) for version in versions.all_versions()}
             for name, case in (("alive-rolled-back", rolled_back), ("alive-two-hang", two_hang), ("alive-meanwhile", back_meanwhile),
+                               ("alive-members-missing", members_missing),
                                ("alive-emptied", emptied), ("alive-host-names", host_names))] + [
                 {"asks-nobody": asks_nobody}]

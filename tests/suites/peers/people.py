@@ -291,7 +291,7 @@ def node_that_boots(bench, version):
     survivor = cluster.leader
     cluster.lose(survivor)
     printed = diagnose_and_apply(survivor)
-    for warning in ("SIGKILL", "compacts history", "switched off, or lost for good?", "only if the answer is yes"):
+    for warning in ("SIGKILL", "compacts history", "switched off, or lost for good?", "must stay off"):
         check(warning in " ".join(printed.split()), "the plan does not mention '%s': %s" % (warning, printed))
     return follow(cluster, survivor, printed)
 

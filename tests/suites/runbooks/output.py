@@ -4,8 +4,8 @@ import re
 
 from etcdlab.screen_text import lasting_text
 
-# rejoin prints this when it waits for kubelet. It is the only waiting message that the pages show.
-BACK_OFF = "  etcd is not running: "
+# rejoin prints these lines when it waits for kubelet. It is the only waiting message that the pages show.
+BACK_OFF = ("  etcd is not running: ", "  `systemctl restart kubelet` skips")
 OMISSION = "[...]"
 PROGRESS = re.compile(r"[a-z]+ +(\d+ s|\S+: [\d.]+ \w+ of [\d.]+ \w+.*)|  \S.*")
 

@@ -85,7 +85,8 @@ def _wizard(lab, directory):
 def _check_text(done, is_healthy):
     lines = (done.stdout + done.stderr).splitlines()
     check(done.status == (0 if is_healthy else 1), done.describe())
-    check(len(lines) <= 10, "more than ten lines: " + done.stdout)
+    check(len([line for line in lines if not line.startswith(" ")]) <= 10, "more than ten entries: " + done.stdout)
+    check(len(lines) < 24, "more than one screen: " + done.stdout)
     check([line for line in lines if not line.startswith(" ")][-1].startswith("next "), "no next line: " + done.stdout)
     check(not re.search(r"[\x00-\x09\x0b-\x1f\x7f]", done.stdout), "control characters: %r" % done.stdout)
 

@@ -14,7 +14,7 @@ from terminals import Pty, check, environment, to_confirm, word_of
 
 UNPRIVILEGED = ["setpriv", "--reuid=65534", "--clear-groups"]
 BOLD = b"\x1b[1m"
-JOIN = "for a new machine, etcd-rescue next shows the commands for kubeadm"
+JOIN = "for a new machine, `etcd-rescue next` shows the commands for kubeadm"
 MANIFEST = """apiVersion: v1
 kind: Pod
 metadata: {name: etcd, namespace: kube-system}
@@ -80,7 +80,7 @@ def the_survivors_name_confirms(bench):
         check(status == 0 and b"is now a single-member cluster" in record and b"written and verified" in record, "exit %s, %r" % (status, record[-500:]))
     again = bench.run("apply", data).stdout
     steps = again[again.index("1. "):]
-    check("nothing to do" in again and steps.strip() in lasting_text(record.decode()), "other steps than before:\n" + again)
+    check("nothing to do" in again and steps.strip() in lasting_text(record.decode()).replace(bench.program, "etcd-rescue"), "other steps than before:\n" + again)
     report = next(line for line in again.splitlines() if line.startswith("report ")).split("etcd-rescue ", 1)[1]
     page = bench.run(*report.split()).stdout
     for part in ("# etcd was rescued on " + name, "## What was lost", "## What was changed", "## What is left to do", "3. bring"):

@@ -268,7 +268,7 @@ def never_on_the_command_line(bench):
     text, parts = as_pasted(bench.other_secret)
     apply = ["bash", "-c", '"$@"' + AFTER, "bash", bench.program, "apply"]
     with Pty(apply + [data], environment=environment("vt220")) as line:
-        line.wait("to write to")
+        line.wait("to cancel: ")
         line.settle(0.1)
         in_pieces(line, text + text)
         line.wait("left: [] ")

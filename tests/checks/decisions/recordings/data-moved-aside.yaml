@@ -91,7 +91,10 @@ commands:
     apply: allowed
     prints: |
       m1 has better data in a directory that was set aside.
-      evidence  /var/lib/etcd/member.bak has 61 writes, and the current data has no writes; the last fatal log line: discovery failed: cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs
+      evidence  /var/lib/etcd/member.bak has 61 writes, and the current data has no
+                writes; the last fatal log line: discovery failed: cannot fetch
+                cluster info from peer urls: could not retrieve cluster information
+                from the given URLs
       cluster   m2 and m3: unreachable from here
       also      etcd on m1 has no data.
       next      stop etcd: systemctl stop etcd

@@ -121,7 +121,8 @@ commands:
       evidence  the other members were emptied or rolled back, and serve older data
                 this disk has 61 writes, and m2 has 16 writes
       data      term 3, index 70; a repair would lose nothing on this disk
-      note      if their earlier data is lost for good, stop etcd on m1 and m2 and recover the best copy
+      note      if their earlier data is lost for good, stop etcd on m1 and m2 and
+                recover the best copy
       next      on m1: etcd-rescue diagnose --json > m1.json
                 on m2: etcd-rescue diagnose --json > m2.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m3.json
@@ -172,7 +173,8 @@ commands:
       evidence  1 of 3 voting members is available, and quorum requires 2
       cluster   m2 and m3: connection refused
       data      term 2, index 23; a repair would lose nothing on this disk
-      note      if quorum is lost for good, stop etcd on m2 and m3 and recover the best copy
+      note      if quorum is lost for good, stop etcd on m2 and m3 and recover the
+                best copy
       next      on m2: etcd-rescue diagnose --json > m2.json
                 on m3: etcd-rescue diagnose --json > m3.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m1.json
@@ -195,10 +197,12 @@ commands:
     apply: allowed
     prints: |
       etcd on m2 is not running, and would have no quorum if it were started.
-      evidence  1 of 3 voting members is available, and quorum requires 2 (etcd logs "is starting a new election at term 1")
+      evidence  1 of 3 voting members is available, and quorum requires 2 (etcd logs
+                "is starting a new election at term 1")
       cluster   m1 and m3: connection refused
       data      term 2, index 23; a repair would lose nothing on this disk
-      note      if quorum is lost for good, stop etcd on m1 and m3 and recover the best copy
+      note      if quorum is lost for good, stop etcd on m1 and m3 and recover the
+                best copy
       next      on m1: etcd-rescue diagnose --json > m1.json
                 on m3: etcd-rescue diagnose --json > m3.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m2.json
@@ -232,7 +236,8 @@ commands:
       evidence  1 of 3 voting members is available, and quorum requires 2
       cluster   m1 and m2: connection refused
       data      term 3, index 70; a repair would lose nothing on this disk
-      note      if quorum is lost for good, stop etcd on m1 and m2 and recover the best copy
+      note      if quorum is lost for good, stop etcd on m1 and m2 and recover the
+                best copy
       next      on m1: etcd-rescue diagnose --json > m1.json
                 on m2: etcd-rescue diagnose --json > m2.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m3.json

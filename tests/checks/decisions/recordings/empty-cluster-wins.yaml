@@ -135,7 +135,8 @@ commands:
       data      term 2, index 95; a repair would lose nothing on this disk
       also      etcd on m3 cannot start: this member was removed from its cluster.
       also      m3 has writes that its cluster lacks.
-      note      if their earlier data is lost for good, stop etcd on m1 and m2 and recover the best copy
+      note      if their earlier data is lost for good, stop etcd on m1 and m2 and
+                recover the best copy
       next      on m1: etcd-rescue diagnose --json > m1.json
                 on m2: etcd-rescue diagnose --json > m2.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m3.json
@@ -253,7 +254,12 @@ commands:
     apply: allowed
     prints: |
       etcd on m2 has no data.
-      evidence  the data directory is empty or missing, and no other member responds; the last fatal log line: discovery failed: error validating peerURLs {ClusterID:d92129f9c59bea9a Members:[&{ID:86bf9d278edcf5b2 RaftAttributes:{PeerURLs:[https://10.77.0.1:2380] IsLearner:false} Attributes:{Name:m1 ClientURLs:[https://10.77.0.1:2379]}}] RemovedMemberIDs:[]}: member count is unequal
+      evidence  the data directory is empty or missing, and no other member responds;
+                the last fatal log line: discovery failed: error validating peerURLs
+                {ClusterID:d92129f9c59bea9a Members:[&{ID:86bf9d278edcf5b2
+                RaftAttributes:{PeerURLs:[https://10.77.0.1:2380] IsLearner:false}
+                Attributes:{Name:m1 ClientURLs:[https://10.77.0.1:2379]}}]
+                RemovedMemberIDs:[]}: member count is unequal
       cluster   m1: connection refused
       note      if quorum is lost for good, stop etcd on m1 and recover the best copy
       next      on m1: etcd-rescue diagnose --json > m1.json
@@ -295,10 +301,12 @@ commands:
     apply: allowed
     prints: |
       etcd on m3 has lost quorum.
-      evidence  1 of 3 voting members is available, and quorum requires 2 (etcd logs "is starting a new election at term 2")
+      evidence  1 of 3 voting members is available, and quorum requires 2 (etcd logs
+                "is starting a new election at term 2")
       cluster   m1 and m2: connection refused
       data      term 2, index 95; a repair would lose nothing on this disk
-      note      if quorum is lost for good, stop etcd on m1 and m2 and recover the best copy
+      note      if quorum is lost for good, stop etcd on m1 and m2 and recover the
+                best copy
       next      on m1: etcd-rescue diagnose --json > m1.json
                 on m2: etcd-rescue diagnose --json > m2.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m3.json

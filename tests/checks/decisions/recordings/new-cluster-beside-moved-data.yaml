@@ -129,15 +129,18 @@ commands:
     apply: in-use
     prints: |
       m1 has other data in a directory that was set aside, and only one can be kept.
-      evidence  /var/lib/etcd/member.bak has 78 writes, and the current data has 17 writes
+      evidence  /var/lib/etcd/member.bak has 78 writes, and the current data has 17
+                writes
       data      term 2, index 21
-      question  do you want the data in /var/lib/etcd/member.bak instead of the current data?
+      question  do you want the data in /var/lib/etcd/member.bak instead of the
+                current data?
       if yes    put it back, which loses 11 to 17 writes:
                 stop etcd: mv /etc/kubernetes/manifests/etcd.yaml /root/
                 mv /var/lib/etcd/member /var/lib/etcd/member.replaced
                 mv -T /var/lib/etcd/member.bak /var/lib/etcd/member
                 etcd-rescue diagnose /var/lib/etcd
-      next      to keep the current data, move /var/lib/etcd/member.bak to another place
+      next      to keep the current data, move /var/lib/etcd/member.bak to another
+                place
   - diagnose: m1/2
     like: m1
     observed:

@@ -166,10 +166,12 @@ commands:
     apply: in-use
     prints: |
       etcd on m3 is in a different cluster than m1.
-      evidence  cluster ID mismatch: m3 has fb2a1dda88565b, and m1 has a5676433f9828050 (etcd logs "cluster ID mismatch")
+      evidence  cluster ID mismatch: m3 has fb2a1dda88565b, and m1 has
+                a5676433f9828050 (etcd logs "cluster ID mismatch")
                 this disk has 77 writes, and m1 has 123 writes
       data      term 4, index 89; a repair would lose nothing on this disk
-      note      if a common state is lost for good, stop etcd on m1 and m2 and recover the best copy
+      note      if a common state is lost for good, stop etcd on m1 and m2 and recover
+                the best copy
       next      on m1: etcd-rescue diagnose --json > m1.json
                 on m2: etcd-rescue diagnose --json > m2.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m3.json
@@ -216,10 +218,12 @@ commands:
     apply: in-use
     prints: |
       etcd on m2 is in a different cluster than m1.
-      evidence  cluster ID mismatch: m2 has fb2a1dda88565b, and m1 has a5676433f9828050 (etcd logs "cluster ID mismatch")
+      evidence  cluster ID mismatch: m2 has fb2a1dda88565b, and m1 has
+                a5676433f9828050 (etcd logs "cluster ID mismatch")
                 this disk has 77 writes, and m1 has 123 writes
       data      term 4, index 89; a repair would lose nothing on this disk
-      note      if a common state is lost for good, stop etcd on m1 and m3 and recover the best copy
+      note      if a common state is lost for good, stop etcd on m1 and m3 and recover
+                the best copy
       next      on m1: etcd-rescue diagnose --json > m1.json
                 on m3: etcd-rescue diagnose --json > m3.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m2.json
@@ -294,10 +298,12 @@ commands:
     apply: in-use
     prints: |
       etcd on m1 is in a different cluster than m2 and m3.
-      evidence  cluster ID mismatch: m1 has a5676433f9828050, and m2 has fb2a1dda88565b (etcd logs "request cluster ID mismatch")
+      evidence  cluster ID mismatch: m1 has a5676433f9828050, and m2 has
+                fb2a1dda88565b (etcd logs "request cluster ID mismatch")
                 this disk has 123 writes, and m2 has 77 writes
       data      term 86960001, index 136; a repair would lose nothing on this disk
-      note      if their earlier data is lost for good, stop etcd on m2 and m3 and recover the best copy
+      note      if their earlier data is lost for good, stop etcd on m2 and m3 and
+                recover the best copy
       next      on m2: etcd-rescue diagnose --json > m2.json
                 on m3: etcd-rescue diagnose --json > m3.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m1.json
@@ -310,10 +316,12 @@ commands:
     apply: in-use
     prints: |
       etcd on m3 is in a different cluster than m1.
-      evidence  cluster ID mismatch: m3 has fb2a1dda88565b, and m1 has a5676433f9828050 (etcd logs "cluster ID mismatch")
+      evidence  cluster ID mismatch: m3 has fb2a1dda88565b, and m1 has
+                a5676433f9828050 (etcd logs "cluster ID mismatch")
                 this disk has 77 writes, and m1 has 123 writes
       data      term 4, index 89; a repair would lose nothing on this disk
-      note      if a common state is lost for good, stop etcd on m1 and m2 and recover the best copy
+      note      if a common state is lost for good, stop etcd on m1 and m2 and recover
+                the best copy
       next      on m1: etcd-rescue diagnose --json > m1.json
                 on m2: etcd-rescue diagnose --json > m2.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m3.json

@@ -149,11 +149,14 @@ commands:
     apply: allowed
     prints: |
       etcd on m1 cannot start: its database is corrupt.
-      evidence  page 3: the page has the wrong page ID 0 in its header (etcd logs "assertion failed: Page expected to be: 3, but self identifies as 0")
+      evidence  page 3: the page has the wrong page ID 0 in its header (etcd logs
+                "assertion failed: Page expected to be: 3, but self identifies as 0")
       cluster   m2 and m3: no response within 2 s
       data      term 2, index 69; a repair would lose nothing on this disk
-      also      etcd on m1 is not running, and would have no quorum if it were started.
-      note      if m2 and m3 can be started, do that instead; if they are running, check the network
+      also      etcd on m1 is not running, and would have no quorum if it were
+                started.
+      note      if m2 and m3 can be started, do that instead; if they are running,
+                check the network
       question  are m2 and m3 switched off, or lost for good?
       next      etcd-rescue apply /var/lib/etcd
   - diagnose: m3

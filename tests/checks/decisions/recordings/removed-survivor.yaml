@@ -101,10 +101,12 @@ commands:
     apply: allowed
     prints: |
       etcd on m1 cannot start: this member was removed from its cluster.
-      evidence  member 69d88a3f5ae88b6f is no longer in the member list (etcd logs "the member has been permanently removed from the cluster")
+      evidence  member 69d88a3f5ae88b6f is no longer in the member list (etcd logs
+                "the member has been permanently removed from the cluster")
       cluster   m2 and m3: connection refused
       data      term 2, index 70; a repair would lose nothing on this disk
-      note      if quorum is lost for good, stop etcd on m2 and m3 and recover the best copy
+      note      if quorum is lost for good, stop etcd on m2 and m3 and recover the
+                best copy
       next      on m2: etcd-rescue diagnose --json > m2.json
                 on m3: etcd-rescue diagnose --json > m3.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m1.json
@@ -154,10 +156,12 @@ commands:
     apply: allowed
     prints: |
       etcd on m3 cannot start: its database is corrupt.
-      evidence  page 3: the page has the wrong page ID 0 in its header (etcd logs "assertion failed: Page expected to be: 3, but self identifies as 0")
+      evidence  page 3: the page has the wrong page ID 0 in its header (etcd logs
+                "assertion failed: Page expected to be: 3, but self identifies as 0")
       cluster   m2: connection refused
       data      term 3, index 86; a repair would lose nothing on this disk
-      also      etcd on m3 is not running, and would have no quorum if it were started.
+      also      etcd on m3 is not running, and would have no quorum if it were
+                started.
       note      if quorum is lost for good, stop etcd on m2 and recover the best copy
       next      on m2: etcd-rescue diagnose --json > m2.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m3.json
@@ -197,10 +201,12 @@ commands:
     apply: allowed
     prints: |
       etcd on m2 cannot start: its database is corrupt.
-      evidence  page 5: the page has the wrong page ID 0 in its header (etcd logs "assertion failed: Page expected to be: 5, but self identifies as 0")
+      evidence  page 5: the page has the wrong page ID 0 in its header (etcd logs
+                "assertion failed: Page expected to be: 5, but self identifies as 0")
       cluster   m3: connection refused
       data      term 3, index 86; a repair would lose nothing on this disk
-      also      etcd on m2 is not running, and would have no quorum if it were started.
+      also      etcd on m2 is not running, and would have no quorum if it were
+                started.
       note      if quorum is lost for good, stop etcd on m3 and recover the best copy
       next      on m3: etcd-rescue diagnose --json > m3.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m2.json
@@ -213,10 +219,12 @@ commands:
     apply: allowed
     prints: |
       etcd on m1 cannot start: this member was removed from its cluster.
-      evidence  member 69d88a3f5ae88b6f is no longer in the member list (etcd logs "the member has been permanently removed from the cluster")
+      evidence  member 69d88a3f5ae88b6f is no longer in the member list (etcd logs
+                "the member has been permanently removed from the cluster")
       cluster   m2 and m3: connection refused
       data      term 2, index 70; a repair would lose nothing on this disk
-      note      if quorum is lost for good, stop etcd on m2 and m3 and recover the best copy
+      note      if quorum is lost for good, stop etcd on m2 and m3 and recover the
+                best copy
       next      on m2: etcd-rescue diagnose --json > m2.json
                 on m3: etcd-rescue diagnose --json > m3.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m1.json

@@ -157,10 +157,12 @@ commands:
     apply: in-use
     prints: |
       etcd on m3 is in a different cluster than m1.
-      evidence  cluster ID mismatch: m3 has fb2a1dda88565b, and m1 has 6315452a6f1edd47 (etcd logs "cluster ID mismatch")
+      evidence  cluster ID mismatch: m3 has fb2a1dda88565b, and m1 has
+                6315452a6f1edd47 (etcd logs "cluster ID mismatch")
                 this disk has 16 writes, and m1 has 63 writes
       data      term 2, index 23; a repair would lose nothing on this disk
-      note      if a common state is lost for good, stop etcd on m1 and m2 and recover the best copy
+      note      if a common state is lost for good, stop etcd on m1 and m2 and recover
+                the best copy
       next      on m1: etcd-rescue diagnose --json > m1.json
                 on m2: etcd-rescue diagnose --json > m2.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m3.json
@@ -208,10 +210,12 @@ commands:
     apply: in-use
     prints: |
       etcd on m2 is in a different cluster than m1.
-      evidence  cluster ID mismatch: m2 has fb2a1dda88565b, and m1 has 6315452a6f1edd47 (etcd logs "cluster ID mismatch")
+      evidence  cluster ID mismatch: m2 has fb2a1dda88565b, and m1 has
+                6315452a6f1edd47 (etcd logs "cluster ID mismatch")
                 this disk has 16 writes, and m1 has 63 writes
       data      term 2, index 23; a repair would lose nothing on this disk
-      note      if a common state is lost for good, stop etcd on m1 and m3 and recover the best copy
+      note      if a common state is lost for good, stop etcd on m1 and m3 and recover
+                the best copy
       next      on m1: etcd-rescue diagnose --json > m1.json
                 on m3: etcd-rescue diagnose --json > m3.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m2.json
@@ -285,10 +289,12 @@ commands:
     apply: in-use
     prints: |
       etcd on m1 is in a different cluster than m2 and m3.
-      evidence  cluster ID mismatch: m1 has 6315452a6f1edd47, and m3 has fb2a1dda88565b (etcd logs "request cluster ID mismatch")
+      evidence  cluster ID mismatch: m1 has 6315452a6f1edd47, and m3 has
+                fb2a1dda88565b (etcd logs "request cluster ID mismatch")
                 this disk has 63 writes, and m3 has 16 writes
       data      term 86960001, index 75; a repair would lose nothing on this disk
-      note      if their earlier data is lost for good, stop etcd on m2 and m3 and recover the best copy
+      note      if their earlier data is lost for good, stop etcd on m2 and m3 and
+                recover the best copy
       next      on m2: etcd-rescue diagnose --json > m2.json
                 on m3: etcd-rescue diagnose --json > m3.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m1.json
@@ -301,10 +307,12 @@ commands:
     apply: in-use
     prints: |
       etcd on m3 is in a different cluster than m1.
-      evidence  cluster ID mismatch: m3 has fb2a1dda88565b, and m1 has 6315452a6f1edd47 (etcd logs "cluster ID mismatch")
+      evidence  cluster ID mismatch: m3 has fb2a1dda88565b, and m1 has
+                6315452a6f1edd47 (etcd logs "cluster ID mismatch")
                 this disk has 16 writes, and m1 has 63 writes
       data      term 2, index 23; a repair would lose nothing on this disk
-      note      if a common state is lost for good, stop etcd on m1 and m2 and recover the best copy
+      note      if a common state is lost for good, stop etcd on m1 and m2 and recover
+                the best copy
       next      on m1: etcd-rescue diagnose --json > m1.json
                 on m2: etcd-rescue diagnose --json > m2.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m3.json

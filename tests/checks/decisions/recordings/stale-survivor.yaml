@@ -101,10 +101,12 @@ commands:
     apply: allowed
     prints: |
       etcd on m3 cannot start: its database is corrupt.
-      evidence  page 5: the page has the wrong page ID 0 in its header (etcd logs "assertion failed: Page expected to be: 5, but self identifies as 0")
+      evidence  page 5: the page has the wrong page ID 0 in its header (etcd logs
+                "assertion failed: Page expected to be: 5, but self identifies as 0")
       cluster   m1: connection refused; m2: no response within 2 s
       data      term 4, index 86; a repair would lose nothing on this disk
-      also      etcd on m3 is not running, and would have no quorum if it were started.
+      also      etcd on m3 is not running, and would have no quorum if it were
+                started.
       note      if m2 is lost for good, stop etcd on m1 and recover the best copy
       next      on m1: etcd-rescue diagnose --json > m1.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m3.json
@@ -170,7 +172,8 @@ commands:
       evidence  page 5: the page has the wrong page ID 0 in its header
       cluster   m1: connection refused; m2: no response within 2 s
       data      term 4, index 86; a repair would lose nothing on this disk
-      also      etcd on m3 is not running, and would have no quorum if it were started.
+      also      etcd on m3 is not running, and would have no quorum if it were
+                started.
       note      if m2 is lost for good, stop etcd on m1 and recover the best copy
       next      on m1: etcd-rescue diagnose --json > m1.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m3.json
