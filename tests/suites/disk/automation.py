@@ -357,10 +357,14 @@ def _cancelled(bench, line, consent):
     child = _start_job(bench, line, consent)
     child.kill()
     child.communicate()
-    answer = line.call("cancel", 0, "cancel")
-    check(answer["cancelling"], "it was too late to cancel: %s" % answer)
+    # Starting another client can take longer than the whole job.
+    with socket.socket(socket.AF_UNIX) as connection:
+        connection.connect(line.address)
+        connection.sendall(b'\x1e{"jsonrpc":"2.0","id":1,"method":"cancel"}\n')
+        connection.recv(1)
     final = line._finish("a cancelled job", line.client("watch"), 7, "cancelled")
     check(final["exit"] == 7, "its final record is %s" % final)
+    check(not line.call("cancel", 0, "cancel")["cancelling"], "a job that has ended was cancelled")
 
 
 def _deserted(bench, line, consent):

@@ -55,7 +55,7 @@ def check_all(host, writers):
 
 def bring_back(survivor, printed, join):
     """Joins new machines with the commands that `next` prints, until three members vote. Returns all of them."""
-    check("etcd-rescue next shows" in printed, "apply does not say how new machines join: " + printed)
+    check("`etcd-rescue next` shows" in printed, "apply does not say how new machines join: " + printed)
     alive = [survivor]
     while len(alive) < 3:
         said = survivor.type("etcd-rescue next")

@@ -15,7 +15,9 @@ import command_cases
 import compact_cases
 import encrypted_cases
 import enter_cases
+import guided_cases
 import in_guest
+import printed_cases
 import script_cases
 import secret_cases
 from etcdlab import syscalls
@@ -569,6 +571,8 @@ ALL = {
     **compact_cases.ALL,
     **encrypted_cases.ALL,
     **enter_cases.ALL,
+    **guided_cases.ALL,
+    **printed_cases.ALL,
     **script_cases.ALL,
     **secret_cases.ALL,
     **in_guest.ALL,

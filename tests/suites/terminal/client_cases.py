@@ -6,6 +6,8 @@ import json
 import os
 import random
 import re
+import shlex
+import signal
 import subprocess
 import sys
 import threading
@@ -113,7 +115,7 @@ def survives_dropped_connections(bench):
         machine.wait(machine.screen, "in use on ttyS0")
         machine.wait(machine.serial, "step 1 of")
         machine.wait(machine.serial, "ended with exit code 3")
-        machine.client(7, "a person has pressed a key", "watch")
+        machine.client(7, "is in use", "watch")
     return "two jobs with a cut each; then a person took over"
 
 
@@ -140,7 +142,8 @@ def refuses_what_is_unsafe(bench):
 
         machine.screen.send("x")
         machine.wait(machine.serial, "in use on tty1")
-        machine.client(7, "a person has pressed a key", "call", "status")
+        machine.client(0, "shared_console", "call", "status")
+        machine.wait(machine.screen, "A program has control")
     return "three refusals, and nothing was sent after a restart"
 
 
@@ -163,7 +166,32 @@ def passes_on_what_ssh_says(bench):
     return "exit code 12 twice, and two questions answered"
 
 
+def never_waits_in_silence(bench):
+    """Bad files, a request that loses a byte, a console command that hangs at first, and Ctrl-C during a job."""
+    def start(script, *words):
+        address = "exec:" + shlex.join(["sh", "-c", script, bench.program])
+        return subprocess.Popen([*CLIENT, address, *words], cwd=bench.work, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
+                                preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL))
+
+    hanging = start('[ -e tried ] && exec "$0" serve; touch tried; echo Press Enter; read -r _', "call", "status")
+    with open(bench.path("job.yaml"), "w") as file:
+        file.write("version: 1\n")
+    with open(bench.path("job.json"), "w") as file:
+        json.dump({"disk": {"path": bench.path("absent.img")}, "consent": {"uuid": "00000000-0000-4000-8000-000000000000"}}, file)
+    job = "job", "job.json", "--secret", bench.other_secret
+    ended(start('"$0" serve', "job", "job.yaml"), 2, "does not read YAML")
+    ended(start('"$0" serve', "job", "job.json", "--secret", "absent"), 2, "cannot read the file of --secret")
+    ended(start("""sed -u 's/"secret":"./"secret":"/' | "$0" serve""", *job), 2, "no job was started")
+    interrupted = start(""""$0" serve | sed -u '/"exit"/d'""", *job)
+    check(any(line.startswith("find") for line in interrupted.stderr), "the job has not started")
+    interrupted.send_signal(signal.SIGINT)
+    ended(interrupted, 130, "call cancel")
+    ended(hanging, 0, "the console's last line is: Press Enter")
+    return "five ends, each with its reason"
+
+
 ALL = {
+    "client-never-waits-in-silence": never_waits_in_silence,
     "client-survives-dropped-connections": survives_dropped_connections,
     "client-refuses-what-is-unsafe": refuses_what_is_unsafe,
     "client-passes-on-what-ssh-says": passes_on_what_ssh_says,
