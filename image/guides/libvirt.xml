@@ -1,6 +1,8 @@
 <!-- A VM that boots the rescue image with a node's disk. "virsh create" makes it transient. -->
 <domain type='kvm'>
   <name>etcd-rescue</name>
+  <!-- libvirt finds the TPM's state by this UUID, so keep it once a secret is sealed. -->
+  <uuid>6f0c1d52-8a4e-4b7d-9c35-e7cd0e5c0e01</uuid>
   <memory unit='MiB'>2048</memory>
   <vcpu>2</vcpu>
   <!-- For an unattended rescue, uncomment this element.
@@ -17,8 +19,17 @@
     </firmware>
     <boot dev='hd'/>
   </os>
+  <!-- For Secure Boot, use this element instead (see libvirt.md).
+  <os>
+    <type arch='x86_64' machine='q35'>hvm</type>
+    <loader readonly='yes' secure='yes' type='pflash'>/usr/share/OVMF/OVMF_CODE_4M.secboot.fd</loader>
+    <nvram>/var/lib/libvirt/images/etcd-rescue-vars.fd</nvram>
+    <boot dev='hd'/>
+  </os>
+  -->
   <features>
     <acpi/>
+    <smm state='on'/>
   </features>
   <cpu mode='host-passthrough'/>
   <on_poweroff>destroy</on_poweroff>
@@ -45,6 +56,10 @@
       <model type='vga'/>
     </video>
     <graphics type='vnc' autoport='yes' listen='127.0.0.1'/>
+    <!-- It needs swtpm and swtpm-tools on the host. Without them, remove it, and paste the secret. -->
+    <tpm model='tpm-crb'>
+      <backend type='emulator' version='2.0' persistent_state='yes'/>
+    </tpm>
     <rng model='virtio'>
       <backend model='random'>/dev/urandom</backend>
     </rng>

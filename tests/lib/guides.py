@@ -36,7 +36,8 @@ FORBIDDEN = {"DEVICE=/dev/sdb": "AWS would report that name with its prefix, and
 # These guides have a drill, which must leave the cluster alone, and a line for rescue-client.
 CLOUD_GUIDES = {"aws.md", "azure.md", "gcp.md", "openstack.md"}
 TOUCHES_THE_CLUSTER = re.compile(r"\b(deallocate|detach|stop|suspend|remove|update|server rescue)\b")
-CLIENT_LINE = re.compile(r"rescue-client exec:.+ job job.json --secret ")
+NAMES_THE_RESCUE_VM = re.compile(r"(-name|-disk) etcd-rescue( |$)")
+CLIENT_LINE = re.compile(r"rescue-client exec:.+ rescue --secret ")
 # These guides can end with a Constellation node that waits for its disk key.
 RECOVER_GUIDES = {"aws.md", "azure.md", "gcp.md", "libvirt.md", "openstack.md"}
 SHARED_STEPS = ("(constellation.md#choose-the-survivor)", "safe to boot: yes", "(constellation.md#the-last-steps)")
@@ -109,7 +110,8 @@ def check_calls(path: str, text: str) -> list[str]:
     problems += ["--args has to begin with /etcd-rescue" for line in lines if TALOS_WITHOUT_PROGRAM.search(line)]
     if os.path.basename(path) in CLOUD_GUIDES:
         drill = [" ".join(call) for call in calls_of(text.partition("\n## 1. ")[0])[0]]
-        problems += [f"the drill touches the cluster: {line}" for line in drill if TOUCHES_THE_CLUSTER.search(line)]
+        problems += [f"the drill touches the cluster: {line}" for line in drill if TOUCHES_THE_CLUSTER.search(line)
+                     and not NAMES_THE_RESCUE_VM.search(line)]
         if not any(re.search("(create-snapshot|snapshot create|disks snapshot) ", line) for line in drill):
             problems.append("there is no drill on a snapshot before step 1")
         if not any(CLIENT_LINE.match(line) for line in lines):
