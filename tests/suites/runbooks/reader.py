@@ -65,7 +65,7 @@ class Reader:
                     check(answer, "the page does not show what to answer: " + printed)
                     terminal.send(answer[1] + "\n")
                     has_answered = True
-                if BACK_OFF in printed:
+                if BACK_OFF[0] in printed:
                     node.is_backing_off = False
                 self.cluster.run_kubelets()
             status = terminal.process.returncode
