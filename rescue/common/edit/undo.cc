@@ -280,7 +280,8 @@ Result<NamesLeft> FindNamesLeft(const FileView& data, const Journal& journal) {
   for (const Edit& edit : plan.edits) {
     if (ChangesNames(edit) && step > 0) {
       --step;
-    } else if (std::holds_alternative<Rename>(edit) || std::holds_alternative<Remove>(edit)) {
+    } else if (std::holds_alternative<Rename>(edit) || std::holds_alternative<Remove>(edit) ||
+               std::holds_alternative<Exchange>(edit)) {
       left.names.push_back(edit);
     } else if (ChangesNames(edit) || !left.names.empty()) {
       return NamesLeft();

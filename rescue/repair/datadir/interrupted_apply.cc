@@ -70,6 +70,15 @@ Result<std::optional<edit::WriteRange>> FormerMeta(const FileView& data,
   return former;
 }
 
+// An exchange replaces a directory in which etcd may have written since, unless that is the WAL and
+// its guard has kept etcd from starting.
+bool MayFinish(const edit::EditList& names, bool is_guarded) {
+  return !names.empty() && std::ranges::all_of(names, [&](const edit::Edit& edit) {
+    const auto* const exchange = std::get_if<edit::Exchange>(&edit);
+    return exchange == nullptr || (is_guarded && exchange->first == etcd::kLogDirectory);
+  });
+}
+
 // With these names the survivor has to lead alone, by the log, the .snap and the backend.
 Result<etcd::Plan> PlanNames(const FileView& data, const edit::EditList& names) {
   ASSIGN_OR_RETURN(const auto result, edit::MakeOverlay(data, names));
@@ -126,6 +135,7 @@ Result<bool> UndoWorksWith(const Target& target, const std::string& journal,
 
 Result<std::optional<Interrupted>> FindInterrupted(const Target& target) {
   ASSIGN_OR_RETURN(const auto journals, Journals(target, *target.data));
+  ASSIGN_OR_RETURN(const bool guarded, Exists(*target.data, etcd::kGuardPath));
   for (auto journal = journals.rbegin(); journal != journals.rend(); ++journal) {
     const bool unfinished = journal->state == edit::JournalState::kUnfinished;
     if (!unfinished && journal->state != edit::JournalState::kPassed) continue;
@@ -133,7 +143,7 @@ Result<std::optional<Interrupted>> FindInterrupted(const Target& target) {
     found.journal = journal->name;
     ASSIGN_OR_RETURN(found.former_meta, FormerMeta(*target.data, journal->edits));
     if (unfinished && !found.former_meta) return found;
-    if (!journal->names_left.empty()) {
+    if (MayFinish(journal->names_left, guarded)) {
       auto finish = PlanNames(*target.data, journal->names_left);
       if (!finish && IsReadError(finish.error())) return Fail(std::move(finish).error());
       if (finish) {
@@ -147,7 +157,6 @@ Result<std::optional<Interrupted>> FindInterrupted(const Target& target) {
     ASSIGN_OR_RETURN(const bool works, UndoWorksWith(target, journal->name, *found.former_meta));
     if (works) return found;
   }
-  ASSIGN_OR_RETURN(const bool guarded, Exists(*target.data, etcd::kGuardPath));
   for (auto journal = journals.rbegin(); guarded && journal != journals.rend(); ++journal) {
     if (journal->state != edit::JournalState::kPassed) continue;
     Interrupted found;
