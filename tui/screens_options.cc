@@ -20,13 +20,13 @@ constexpr SettingText kSettingTexts[] = {
     {"from", "Backup", "a path, LABEL=DISK:/PATH, or s3://BUCKET/PREFIX"},
     {"name", "Member name", "as in the node's etcd configuration"},
     {"peer-url", "Peer URL", "where the other members will reach this one"},
-    {"bump-revision", "Revision bump", "empty: chosen automatically; 0: no bump"},
+    {"bump-revision", "Revision bump", "leave it empty for an automatic bump, or enter 0 for none"},
     {"mark-compacted", "Mark as compacted", "makes clients reload their data after the bump"},
     {"clear-alarms", "Clear alarms", "clears all alarms, including those of lost members"},
     {"compact", "Compact", "drops old revisions, and clears the NOSPACE alarm"},
     {"commit", "Keep the whole WAL", "without it, acknowledged writes may be lost"},
     {"initial-cluster-token", "Cluster token", "the new IDs are derived from it"},
-    {"to-revision", "Up to revision", "empty: all of the backup"},
+    {"to-revision", "Up to revision", "leave it empty to restore the whole backup"},
     {"accept-hash-mismatch", "Ignore the checksum", "the snapshot's data may then be corrupt"}};
 
 bool Applies(const session::Option& option, const PlanForm& form) {
