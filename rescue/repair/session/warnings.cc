@@ -42,10 +42,8 @@ Prose SuggestComparingWithStore(const datadir::Target& target, const Planned& pl
   const etcd::Plan& plan = *planned.plan;
   const bool may_lag = !plan.removed.empty() || !plan.loss.none();
   if (target.places.host.kind->name != "gardener" || planned.backup || !may_lag) return {};
-  return Offer(
-      "Gardener's backups may be newer than this member, so compare them first[: {} "
-      "<--from> STORE]",
-      RescueCommand("backups", target.argument).text());
+  return Offer("Gardener's backups may be newer than this member, so compare them first[: {}]",
+               AsCommand(RescueCommand("backups", target.argument, {{"--from", "STORE"}}).text()));
 }
 
 }  // namespace
