@@ -12,7 +12,7 @@ MAX_ROUNDS = 8
 PROGRAM = r"(?:etcd-rescue|etcdctl\S*|systemctl|journalctl|docker|podman|tail|chown|ETCDCTL_\S+) "
 COMMAND = re.compile(rf"(?:.*?: )??({PROGRAM}.*)")
 NEEDS_NO_ACTION = re.compile(r"never start |restart all programs that watch |nothing to do"
-                             r"|for a new machine")
+                             r"|for a new machine|take a new full snapshot")
 SAVED_FILE = re.compile(r" > (\S+\.json)$")
 ON_THE_OTHERS = "on each of them: "
 SECONDS_TO_READ_A_LOG = 2
@@ -38,6 +38,7 @@ class Operator:
         """Returns the exit status and the answer."""
         line = re.sub(r"^etcd-rescue ", lambda _: self.program + " ", command)
         status, output = machine.type(self._functions.get(machine, "") + line.replace("BACKUP", BACKUP))
+        output = output.replace(" /etcd-rescue ", " etcd-rescue ")  # its path in the container image
         self.transcript += output
         # A command that has asked has printed its plan before that.
         return status, Answer(re.split(r"Type \S+ to write.*\n", output)[-1])

@@ -207,9 +207,9 @@ def three_members_of_gardener(bench):
     seed.type(filled_in(stop))
     seed.type(filled_in(re.search("^first +(.*)", seed.node.type("etcd-rescue plan " + data), re.MULTILINE)[1]))
     applied = seed.node.type_and_confirm("etcd-rescue apply " + data)
-    values["TEMPLATE"] = seed.node.type(filled_in(re.search("find TEMPLATE: (.*)", applied)[1])).strip()
+    values["TEMPLATE"] = seed.node.type(filled_in(re.search(r"find TEMPLATE:\s+(.*)", applied)[1])).strip()
     start, delete, grow, release = map(filled_in, re.findall(
-        "^ +(?:delete the volumes of the lost members: )?(kubectl .*)", applied, re.MULTILINE))
+        "^ +(?:delete the volumes of the lost members: )?(kubectl (?!.* get ).*)", applied, re.MULTILINE))
 
     def run(pod):
         pod.type("etcd-pod %s2379 > pod.log 2>&1 &" % gardener.URLS[name])

@@ -68,7 +68,8 @@ class Operator:
             self._queue.remove(machine)
             self._queue.append(machine)
             self._seen.add(machine)
-            status, output = self._consoles.type(machine, "etcd-rescue diagnose")
+            command = self._steps.with_endpoints.pop(machine, "etcd-rescue diagnose")
+            status, output = self._consoles.type(machine, command)
             self._consoles.is_diagnosis_outdated = False
             answer = Answer(output)
             self._record.last_advice[machine.name] = answer.gist()

@@ -87,6 +87,7 @@ class Steps:
         self._foresees_missing_peer = False  # by a remark in the current steps
         self._procedures = Procedures(consoles, self.paste)
         self.sent_to = None  # the machine on which the operator was told to run diagnose
+        self.with_endpoints = {}  # by machine: a printed diagnose that names the cluster, to be typed next
 
     def named(self, text):
         """Returns the machines that the text names, in its order."""
@@ -293,6 +294,8 @@ class Steps:
             self._save(machine, command, saved[1])
         elif verb_of(command) == "diagnose" and "--expect" not in command:
             self.sent_to = machine
+            if "--endpoints=" in command:
+                self.with_endpoints[machine] = command
         elif "BACKUP" in command and not self._backup:
             print(f"\n== not typed on {machine.name}, for lack of a backup: {command}")
             return False
