@@ -156,6 +156,17 @@ TEST_CASE("AnUpgradeRiskLeavesAWorkingClusterHealthy") {
   CHECK_FALSE(Diagnose(seen).is_healthy());
 }
 
+TEST_CASE("AHealthyMemberHasWorkLeftUntilTheRemovedMembersAreBack") {
+  Observations seen = Running(Reach::kHasLeader, {Reach::kHasLeader, Reach::kHasLeader});
+  seen.data.peers_before_rescue = 4;
+  const Diagnosis diagnosis = Diagnose(seen);
+  CHECK(diagnosis.is_healthy());
+  CHECK(diagnosis.causes.front().steps.at(0).sentence ==
+        "since the rescue, the cluster has only 3 of 5 members; add the rest");
+  seen.data.peers_before_rescue = 2;
+  CHECK(Diagnose(seen).causes.front().steps.at(0).action == Action::kNothing);
+}
+
 TEST_CASE("ARestartLoopAndAnAlarmAreBothNamed") {
   Observations seen = Stopped({});
   seen.data.alarms.no_space = true;

@@ -78,6 +78,18 @@ Steps Leftovers(const Situation& s) {
   return steps;
 }
 
+// A rescued member is healthy, but there is work left until the removed members are back.
+Steps StepsOfHealthyMember(const Situation& s) {
+  const auto peers = static_cast<std::size_t>(std::ranges::count_if(
+      s.others, [](const MemberState& other) { return other.member.id != 0; }));
+  if (peers >= s.data.peers_before_rescue) return Say("nothing to do", Action::kNothing);
+  return {{.sentence = fmt::format("since the rescue, the cluster has only {} of {}; add the rest",
+                                   peers + 1,
+                                   Plural(s.data.peers_before_rescue + 1, "# member", "# members")),
+           .command = RescueCommand("next", s.commands.target, s.commands.target_options),
+           .action = Action::kLook}};
+}
+
 }  // namespace
 
 Detected DiskStalls(const Situation& s) {
@@ -210,7 +222,7 @@ Detected Healthy(const Situation& s) {
                .summary = fmt::format("etcd on {} is healthy.", s.name),
                .cure = Cure::kNone,
                .note = std::move(note),
-               .steps = Say("nothing to do", Action::kNothing)};
+               .steps = StepsOfHealthyMember(s)};
 }
 
 }  // namespace rescue::causes

@@ -17,6 +17,7 @@
 #include "rescue/repair/datadir/rejoin_marker.h"
 #include "rescue/repair/observe/member_data.h"
 #include "rescue/repair/observe/observe.h"
+#include "rescue/repair/session/missing_members.h"
 
 namespace rescue::live {
 namespace {
@@ -62,6 +63,15 @@ void AddInventory(const datadir::Target& target, causes::Observations& seen) {
   search.has_found_nothing = true;
   if (!inventory.faults.empty()) search.missing = inventory.FindGap();
   if (inventory.elsewhere) search.missing = inventory.elsewhere->message;
+}
+
+// A member without a peer URL was only assumed for a backup, and is not counted.
+std::size_t CountPeersBeforeRescue(const datadir::Target& target) {
+  if (!target.journal.files) return 0;
+  const auto removed = session::MissingBefore(target.journal);
+  if (!removed) return 0;
+  return static_cast<std::size_t>(std::ranges::count_if(
+      *removed, [](const raftlog::Member& member) { return !member.peer_urls.empty(); }));
 }
 
 }  // namespace
@@ -120,6 +130,7 @@ void NodeSource::ProbeOnce(Observation& observation) {
   if (has_data) {
     seen.data.cluster_id = survey_.cluster_id;
     seen.data.is_removed = survey_.is_removed;
+    if (is_running) seen.data.peers_before_rescue = CountPeersBeforeRescue(observation.target);
   }
   TakeSurvey(survey_, is_outside, seen);
   if (!survey_.local && is_running) {

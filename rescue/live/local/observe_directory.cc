@@ -4,7 +4,6 @@
 
 #include "rescue/live/local/directories.h"
 #include "rescue/live/local/node_source.h"
-#include "rescue/repair/session/missing_members.h"
 
 namespace rescue::live {
 namespace {
@@ -12,24 +11,6 @@ namespace {
 std::string FindMissingDirectory() {
   const auto search = SearchMachine();
   return search ? search->MissingDirectory() : "";
-}
-
-// A rescued member is healthy, but there is work left until the removed members are back.
-observe::Observed WithMissingMembers(const datadir::Target& target, observe::Observed observed) {
-  const auto healthy =
-      std::ranges::find(observed.diagnosis.causes, "healthy", &causes::Cause::code);
-  if (healthy == observed.diagnosis.causes.end()) return observed;
-  const auto removed = session::MissingBefore(target.journal);
-  const auto others =
-      std::ranges::count_if(observed.observations.others,
-                            [](const causes::MemberState& other) { return other.member.id != 0; });
-  if (!removed || others >= std::ssize(*removed)) return observed;
-  healthy->steps = {
-      {.sentence = fmt::format("since the rescue, the cluster has only {} of {}; add the rest",
-                               others + 1, Plural(removed->size() + 1, "# member", "# members")),
-       .command = RescueCommand("next", target.argument, target.options),
-       .action = Action::kLook}};
-  return observed;
 }
 
 Result<observe::Observed> ObserveWithoutData(const std::string& directory, const Error& error,
@@ -69,7 +50,7 @@ Result<observe::Observed> ObserveWithoutDirectory(const observe::Options& option
 
 observe::Observed Observe(const datadir::Target& target, const observe::Options& options) {
   NodeSource source;
-  return WithMissingMembers(target, observe::Observe(target, options, source));
+  return observe::Observe(target, options, source);
 }
 
 Result<observe::Observed> ObserveUnopened(const std::string& directory, const Error& error,
@@ -86,7 +67,7 @@ Result<observe::Observed> ObserveDirectory(const std::string& directory, const s
   auto target = OpenDirectory(directory, journal, wal_directory);
   if (!target) return ObserveWithoutData(directory, target.error(), options, source);
   target->access = options.access;
-  return WithMissingMembers(*target, observe::Observe(*target, options, source));
+  return observe::Observe(*target, options, source);
 }
 
 std::optional<observe::Observed> ObserveMissingDirectory() {
