@@ -20,12 +20,12 @@ members:
     peer_urls: [http://10.77.0.1:2380]
     client_urls: [http://10.77.0.1:2379]
   m1.3:
-    id: 0x3b4feb8a6e95a24c
+    id: 0x25ba573844c3c810
     name: m1
     peer_urls: [http://10.77.0.1:2380]
     client_urls: [http://10.77.0.1:2379]
   m3.3:
-    id: 0xf2d4c9c3a41019e9
+    id: 0x82060f88e980751d
     name: m3
     peer_urls: [http://10.77.0.3:2380]
     client_urls: [http://10.77.0.3:2379]
@@ -37,18 +37,22 @@ commands:
         - {member: m2, reach: down, reason: connection refused}
         - {member: m3, reach: unreachable, reason: unreachable from here}
       data: {state: empty}
+      search: {addresses: [10.77.0.1]}
       process: {is_connected: no}
       configuration: {name: m1, file: /etc/systemd/system/etcd.service, version: 3006,
                       quota: 2147483648}
       log:
         command: tail -n 50 /var/log/etcd.log
-        lines: [" is starting a new election at term 2", " lost leader 79c4fb063b06262a at term 3"]
+        lines: [" is starting a new election at term 2", " lost leader 69613aab7e17b22b at term 3"]
+        supervisor_command: journalctl -n 50 -u etcd
       commands:
         target: /var/lib/etcd
         directory: /var/lib/etcd
         start:
           - {sentence: start etcd, command: systemctl start etcd, action: start, is_one_line: true}
         stop: [{sentence: stop etcd, command: systemctl stop etcd, action: stop, is_one_line: true}]
+        confirm_stop:
+          - {command: etcd-rescue diagnose /var/lib/etcd --expect stopped, action: confirm}
         restart:
           - sentence: restart etcd on this node
             command: systemctl stop etcd; systemctl start etcd
@@ -91,6 +95,7 @@ commands:
         size: 73728
         has_current_members: true
         is_database_checked: true
+        confirmed_values: the WAL confirms all values
         summary:
           label: /var/lib/etcd
           cluster_id: 0xfb2a1dda88565b
@@ -108,12 +113,19 @@ commands:
             - {term: 1, first: 1, last: 3}
             - {term: 2, first: 4, last: 11}
             - {term: 3, first: 12, last: 70}
+          entry_samples: {5-8/3: 1, 13-16/3: 1, 20-40/4: 1, 42-54/2: 1, 55-70: 1}
+          origin: bootstrap
+          has_logged_writes: true
+          last_change: last change 2027-01-01 18:01 UTC (file time; copying can reset it)
           has_backend: true
           consistent_index: 70
           revision: 62
           samples: {4-32/4: 1, 34-46/2: 1, 47-62: 1}
           repair_loss: 0
+          peer_urls: [http://10.77.0.2:2380]
+          partner_urls: [http://10.77.0.3:2380, http://10.77.0.1:2380]
         repair: {is_possible: yes}
+      search: {addresses: []}
       configuration: {name: m2}
       log: {lines: []}
       commands:
@@ -152,7 +164,7 @@ commands:
                 copy the files to this machine, then compare them:
                 here:  etcd-rescue compare m2.json m1.json
   - compare: [m2, m1/2]
-    advice: {keep: m2, next: [stop, apply, diagnose]}
+    advice: {keep: m2, next: [stop, confirm, apply, diagnose]}
     prints: |
       m2 has the best copy, and has to be recovered.
       because   m2: its Raft log ends at term 3, index 70
@@ -160,6 +172,7 @@ commands:
       if no     check the network, then compare the reports of all members
       next      1. stop the other members, and wait until etcd has exited:
                 on m1: systemctl stop etcd
+                on m1: etcd-rescue diagnose /var/lib/etcd --expect stopped
                 2. make it a single-member cluster, and follow the steps that apply
                 prints:
                 on m2: etcd-rescue apply /var/lib/etcd
@@ -177,8 +190,8 @@ commands:
         cluster_id: 0xfb2a1dda88565b
         members: [m1.3, m2.2, m3.3]
         reads: yes
-        revision: 8693000000066
-        hash: {revision: 8693000000066, compact_revision: 8693000000062, hash: 1250801422}
+        revision: 8778000000066
+        hash: {revision: 8778000000066, compact_revision: 8778000000062, hash: 1303318461}
       others:
         - member: m2.2
           reach: has-leader
@@ -186,35 +199,41 @@ commands:
           members: [m1.3, m2.2, m3.3]
           is_leader: true
           reads: yes
-          revision: 8693000000066
-          hash: {revision: 8693000000066, compact_revision: 8693000000062, hash: 1250801422}
+          revision: 8778000000066
+          hash: {revision: 8778000000066, compact_revision: 8778000000062, hash: 1303318461}
         - member: m3.3
           reach: has-leader
           cluster_id: 0xfb2a1dda88565b
           members: [m1.3, m2.2, m3.3]
           reads: yes
-          revision: 8693000000066
-          hash: {revision: 8693000000066, compact_revision: 8693000000062, hash: 1250801422}
+          revision: 8778000000066
+          hash: {revision: 8778000000066, compact_revision: 8778000000062, hash: 1303318461}
       data:
         size: 90112
+        confirmed_values: the WAL confirms only the values of 3 recent revisions
         summary:
-          member_id: 0x3b4feb8a6e95a24c
+          member_id: 0x25ba573844c3c810
           member_name: m1
           server_version: ""
-          term: 86930001
-          last_term: 86930001
-          last_index: 94
-          commit: 93
-          terms: [{term: 86930001, first: 91, last: 94}]
-          consistent_index: 94
-          revision: 8693000000066
-          compact_revision: 8693000000062
+          term: 87780001
+          last_term: 87780001
+          last_index: 96
+          commit: 95
+          terms: [{term: 87780001, first: 82, last: 96}]
+          entry_samples: {82-83: 1, 85-90: 1, 92-93: 1, 95-96: 1}
+          origin: unknown
+          last_change: last change 2027-01-01 18:02 UTC (file time; copying can reset it)
+          consistent_index: 96
+          revision: 8778000000066
+          compact_revision: 8778000000062
           samples: {16-24/4: 1, 32-38/6: 1, 40-44/2: 1, 48-50/2: 1, 51-62: 1,
-                    8693000000063-8693000000066: 1}
-          bumps: [{from: 62, to: 8693000000062}]
+                    8778000000063-8778000000066: 1}
+          bumps: [{from: 62, to: 8778000000062}]
           repair_loss: none
+          peer_urls: [http://10.77.0.1:2380]
+          partner_urls: [http://10.77.0.2:2380, http://10.77.0.3:2380]
         repair: {is_possible: unknown}
-      process: {is_running: true, age: 8, is_connected: yes}
+      process: {is_running: true, age: 9, is_connected: yes}
       configuration: {name: m1}
       site:
         quota: 2147483648
@@ -229,7 +248,7 @@ commands:
         free_quota:
           - sentence: free space in the database, so that etcd accepts writes again
             is_one_line: true
-          - command: etcdctl compact --physical 8693000000066 --command-timeout=10m
+          - command: etcdctl compact --physical 8778000000066 --command-timeout=10m
             place: {kind: here}
           - command: etcdctl defrag --endpoints=127.0.0.1:2379,http://10.77.0.2:2379,http://10.77.0.3:2379 --command-timeout=10m
             place: {kind: here}
@@ -242,5 +261,6 @@ commands:
       etcd on m1 is healthy.
       cluster   m2 and m3 are running and have a leader
       checked   database structure, WAL, alarms, free space, configuration,
-                certificates, other members, reads, hashes, etcd's log
+                certificates, other members, reads, hashes, etcd's log; the WAL
+                confirms only the values of 3 recent revisions
       next      nothing to do

@@ -4,6 +4,11 @@ members:
   m1: {name: m1, peer_urls: [http://10.77.0.1:2380]}
   m2: {name: m2, peer_urls: [http://10.77.0.2:2380]}
   m3: {name: m3, peer_urls: [http://10.77.0.3:2380]}
+  m2.2:
+    id: 0x79c4fb063b06262a
+    name: m2
+    peer_urls: [http://10.77.0.2:2380]
+    client_urls: [http://10.77.0.2:2379]
   m3.2:
     id: 0x69613aab7e17b22b
     name: m3
@@ -14,46 +19,45 @@ members:
     name: m1
     peer_urls: [http://10.77.0.1:2380]
     client_urls: [http://10.77.0.1:2379]
-  m2.2:
-    id: 0x79c4fb063b06262a
-    name: m2
-    peer_urls: [http://10.77.0.2:2380]
-    client_urls: [http://10.77.0.2:2379]
   m1.3:
-    id: 0xf0cac59f299d9cfd
+    id: 0x81e91febb2272458
     name: m1
     peer_urls: [http://10.77.0.1:2380]
     client_urls: [http://10.77.0.1:2379]
-  m3.3:
-    id: 0xaf321f13e602ad0d
-    name: m3
-    peer_urls: [http://10.77.0.3:2380]
-    client_urls: [http://10.77.0.3:2379]
   m2.3:
-    id: 0x2725344fb7cc70b3
+    id: 0x7d25d12ff589ed0c
     name: m2
     peer_urls: [http://10.77.0.2:2380]
     client_urls: [http://10.77.0.2:2379]
+  m3.3:
+    id: 0x4a3bf6ed69c8844c
+    name: m3
+    peer_urls: [http://10.77.0.3:2380]
+    client_urls: [http://10.77.0.3:2379]
 commands:
   - diagnose: m1
     observed:
       self: {member: m1}
       others:
-        - {member: m2, reach: unreachable, reason: unreachable from here}
-        - {member: m3, reach: unreachable, reason: unreachable from here}
+        - {member: m2, reach: unreachable, reason: no response within 2 s}
+        - {member: m3, reach: unreachable, reason: no response within 2 s}
       data: {state: empty}
+      search: {addresses: [10.77.0.1]}
       process: {is_connected: no}
       configuration: {name: m1, file: /etc/systemd/system/etcd.service, version: 3005,
                       quota: 2147483648}
       log:
         command: tail -n 50 /var/log/etcd.log
-        lines: [" is starting a new election at term 2", " lost leader 69613aab7e17b22b at term 3"]
+        lines: [" is starting a new election at term 1"]
+        supervisor_command: journalctl -n 50 -u etcd
       commands:
         target: /var/lib/etcd
         directory: /var/lib/etcd
         start:
           - {sentence: start etcd, command: systemctl start etcd, action: start, is_one_line: true}
         stop: [{sentence: stop etcd, command: systemctl stop etcd, action: stop, is_one_line: true}]
+        confirm_stop:
+          - {command: etcd-rescue diagnose /var/lib/etcd --expect stopped, action: confirm}
         restart:
           - sentence: restart etcd on this node
             command: systemctl stop etcd; systemctl start etcd
@@ -75,88 +79,105 @@ commands:
     prints: |
       etcd on m1 has no data.
       evidence  the data directory is empty or missing, and no other member responds
-      cluster   m2 and m3: unreachable from here
+      cluster   m2 and m3: no response within 2 s
       note      if another member still has its data, recover that member instead; if
                 m2 and m3 are running, check the network
       question  are m2 and m3 switched off, or lost for good?
       next      etcd-rescue apply /var/lib/etcd --from BACKUP
-  - diagnose: m3
+  - diagnose: m2
     like: m1
     observed:
       self:
-        member: m3.2
+        member: m2.2
         reach: has-leader
         cluster_id: 0xfb2a1dda88565b
         members: [m3.2, m1.2, m2.2]
+        is_leader: true
         reads: yes
         revision: 78
         hash: {revision: 78, hash: 4057218255}
       others:
-        - member: m1.2
-          reach: has-leader
-          cluster_id: 0xa5676433f9828050
-          members: [m1.3]
-          is_leader: true
-          reads: yes
-          cluster: {alarms: [], db_size: 90112, version: 3005, needs_login: no}
-          revision: 8696000000124
-        - member: m2.2
+        - member: m3.2
           reach: has-leader
           cluster_id: 0xfb2a1dda88565b
           members: [m3.2, m1.2, m2.2]
-          is_leader: true
           reads: yes
-          cluster: {alarms: [], db_size: 73728, version: 3005, needs_login: no}
+          cluster: {alarms: [], db_size: 77824, version: 3005, needs_login: no}
           revision: 78
           hash: {revision: 78, hash: 4057218255}
+        - member: m1.2
+          reach: has-leader
+          cluster_id: 0x10b33238abbbc025
+          members: [m1.3]
+          is_leader: true
+          reads: yes
+          cluster: {alarms: [], db_size: 98304, version: 3005, needs_login: no}
+          revision: 8781000000124
+          data:
+            cluster_id: 0x10b33238abbbc025
+            member_id: 0x81e91febb2272458
+            last_term: 87810001
+            last_index: 135
+            followers: [{id: 0x81e91febb2272458, match: 135, next: 136}]
+            has_backend: true
+            revision: 8781000000124
+            keys: "{\"bumps\":[[47,8781000000047]],\"checksum\":373151864,\"compacted\":8781000000124,\"complete_shards\":256,\"corrupt\":false,\"gap\":\"\",\"groups\":[\"/\",\"//data/\",\"/probe\"],\"heartbeats_after\":0,\"history_after\":8781000000124,\"names\":\"CwAvZGF0YS8wMDE0NwsAL2RhdGEvMDAwNTgLAC9kYXRhLzAwMTMwCwAvZGF0YS8wMDEyOQsAL2RhdGEvMDAxMjgLAC9kYXRhLzAwMTI3CwAvZGF0YS8wMDA3MgsAL2RhdGEvMDAxMjULAC9kYXRhLzAwMTI0CwAvZGF0YS8wMDEyMwsAL2RhdGEvMDAxMjILAC9kYXRhLzAwMDcwCwAvZGF0YS8wMDEyMAsAL2RhdGEvMDAxMTkLAC9kYXRhLzAwMTE4CwAvZGF0YS8wMDExNwsAL2RhdGEvMDAwNDgLAC9kYXRhLzAwMTE1CwAvZGF0YS8wMDExNAsAL2RhdGEvMDAxMTMLAC9kYXRhLzAwMTEyCwAvZGF0YS8wMDAxMQsAL2RhdGEvMDAxMTALAC9kYXRhLzAwMTA5CwAvZGF0YS8wMDEwOAsAL2RhdGEvMDAxMDcLAC9kYXRhLzAwMDA4CwAvZGF0YS8wMDEwNQsAL2RhdGEvMDAxMDQLAC9kYXRhLzAwMTAzCwAvZGF0YS8wMDEwMgsAL2RhdGEvMDAwMzYLAC9kYXRhLzAwMTAwCwAvZGF0YS8wMDA5OQsAL2RhdGEvMDAwOTgLAC9kYXRhLzAwMDk3CwAvZGF0YS8wMDA1OQsAL2RhdGEvMDAwOTULAC9kYXRhLzAwMDk0CwAvZGF0YS8wMDA5MwsAL2RhdGEvMDAwOTILAC9kYXRhLzAwMDY1CwAvZGF0YS8wMDA5MAsAL2RhdGEvMDAwODkLAC9kYXRhLzAwMDg4CwAvZGF0YS8wMDA4NwsAL2RhdGEvMDAwODULAC9kYXRhLzAwMDg0CwAvZGF0YS8wMDA4MwsAL2RhdGEvMDAwODILAC9kYXRhLzAwMDI0CwAvZGF0YS8wMDA4MAsAL2RhdGEvMDAwNzkLAC9kYXRhLzAwMDc4CwAvZGF0YS8wMDA3NwsAL2RhdGEvMDAwMDELAC9kYXRhLzAwMDc1CwAvZGF0YS8wMDA3NAsAL2RhdGEvMDAwNzMLAC9kYXRhLzAwMDA5CwAvZGF0YS8wMDA2OQsAL2RhdGEvMDAwNjgLAC9kYXRhLzAwMDY3CwAvZGF0YS8wMDAzMwsAL2RhdGEvMDAwNjQLAC9kYXRhLzAwMDYzCwAvZGF0YS8wMDA2MgsAL2RhdGEvMDAwMzkLAC9kYXRhLzAwMDYwCwAvZGF0YS8wMDA1NwsAL2RhdGEvMDAwNTYFAHByb2JlCwAvZGF0YS8wMDAyNgsAL2RhdGEvMDAwMzgLAC9kYXRhLzAwMDM3CwAvZGF0YS8wMDAzNAsAL2RhdGEvMDAwMzILAC9kYXRhLzAwMDMxCwAvZGF0YS8wMDAwNgsAL2RhdGEvMDAwMjkLAC9kYXRhLzAwMDI4CwAvZGF0YS8wMDAyNwsAL2RhdGEvMDAwMjMLAC9kYXRhLzAwMDIyCwAvZGF0YS8wMDAyMQsAL2RhdGEvMDAwMTkLAC9kYXRhLzAwMDE4CwAvZGF0YS8wMDAxNwsAL2RhdGEvMDAwMTYLAC9kYXRhLzAwMDA3CwAvZGF0YS8wMDAxNAsAL2RhdGEvMDAwMTMLAC9kYXRhLzAwMDEyCwAvZGF0YS8wMDAwNAsAL2RhdGEvMDAwMDMLAC9kYXRhLzAwMDAy\",\"objects_after\":0,\"revision\":8781000000124,\"writes\":\"65ybf53hKh18wmJ8/AcAAHzCYnz8BwEAqc6YEwEAAAD5r9KjWu3jI3vCYnz8BwAAMsJifPwHAQBVgXagAgAAAEXpBY3ZCEL5esJifPwHAAB6wmJ8/AcBAIZmqWQBAAAAXO/AN/vSbE15wmJ8/AcAAHnCYnz8BwEA3MzMPgEAAACIEll1KoswxHjCYnz8BwAAeMJifPwHAQCeRa0qAQAAABiiNmAL7FdJd8JifPwHAAB3wmJ8/AcBACs1oX0BAAAAwogb4i0Y6k12wmJ8/AcAAEDCYnz8BwEAHflK6QIAAACUpO2FasgSZ3XCYnz8BwAAdcJifPwHAQAZC0pYAQAAAH+kGpMtci3PdMJifPwHAAB0wmJ8/AcBAOdJwfsBAAAAV3BfvBEJhU1zwmJ8/AcAAHPCYnz8BwEA9P3n8AEAAACwHqENLR7PxXLCYnz8BwAAcsJifPwHAQCfXkE8AQAAAPN4uIzqOKBgccJifPwHAAA+wmJ8/AcBAF6+NsACAAAAc4AlWbmnuWtwwmJ8/AcAAHDCYnz8BwEAdE9Y4QEAAAAoXT71smcBWG/CYnz8BwAAb8JifPwHAQB0X37sAQAAAIBkOM88bbCcbsJifPwHAABuwmJ8/AcBAJAr/ekBAAAAzVpQu8bMjeBtwmJ8/AcAAG3CYnz8BwEAxbMnbwEAAACsPnwVQ6UIkWzCYnz8BwAAbMJifPwHAQA1ZcNnAQAAAMAGG7vwhcUEa8JifPwHAABrwmJ8/AcBAI0RW2IBAAAAAmRoFxmauplqwmJ8/AcAAGrCYnz8BwEAEYF6wwEAAAAW0yNH2Xcdg2nCYnz8BwAAacJifPwHAQB2ISL8AQAAAIQDS8kZmWmQaMJifPwHAABowmJ8/AcBAGj5FrcBAAAARCRkcxCxsihnwmJ8/AcAAA8AAAAAAAEAsIfcPAMAAADtU5eGMKlWNmbCYnz8BwAAZsJifPwHAQB4rhUxAQAAAM3NXquL5LugZcJifPwHAABlwmJ8/AcBAHAE+NEBAAAAVKEG3qiwufZkwmJ8/AcAAGTCYnz8BwEAj2h9KAEAAAC7JnIMmpkXy2PCYnz8BwAAY8JifPwHAQAokVQ/AQAAAD8YtAdAqFaLYsJifPwHAAAMAAAAAAABAL+2DT4EAAAAli3pKjFWKX9hwmJ8/AcAAGHCYnz8BwEA7cgz2QEAAAAwn7uYkPoAGGDCYnz8BwAAYMJifPwHAQDViRbqAQAAAHLvuFKBcqyAX8JifPwHAABfwmJ8/AcBAGuGNl4BAAAA7S0m4Dx4vDdewmJ8/AcAAF7CYnz8BwEA1+NiJwEAAAAoCWFbVA81D13CYnz8BwAAKAAAAAAAAQDlOwPoAwAAAIGvrsXA9ZXDXMJifPwHAABcwmJ8/AcBABhIGMYBAAAAPorObW3SGA5bwmJ8/AcAAFvCYnz8BwEAu+II9AEAAACkXyef4g7qmlrCYnz8BwAAWsJifPwHAQAHJXvFAQAAADha9xsJWzlyWcJifPwHAABZwmJ8/AcBALYkpGwBAAAAZnTQyixL1HBYwmJ8/AcAADPCYnz8BwEAhF+zIQIAAAAFFK3UPBr8OVfCYnz8BwAAV8JifPwHAQCKyWLDAQAAAN4IOFsLlZSOVsJifPwHAABWwmJ8/AcBADtXgCkBAAAABeok/4VfuBVVwmJ8/AcAAFXCYnz8BwEA4HdZUwEAAADCCG2WFhzKi1TCYnz8BwAAVMJifPwHAQBSelOCAQAAADMSx4/F6GexU8JifPwHAAA5wmJ8/AcBAD+AIWICAAAACNrb6xe6A/RSwmJ8/AcAAFLCYnz8BwEAhHWWCgEAAACGNaGP+qOY0VHCYnz8BwAAUcJifPwHAQDI1/Y+AQAAAOJkiqLGA8tUUMJifPwHAABQwmJ8/AcBAJ+yXoYBAAAA99rnVkGxT1lPwmJ8/AcAAE/CYnz8BwEAeVPH0QEAAACd2ir94TfD503CYnz8BwAATcJifPwHAQAAETmeAQAAAI9aHD0Zf472TMJifPwHAABMwmJ8/AcBAEaYKogBAAAA+PKqDhEQMRVLwmJ8/AcAAEvCYnz8BwEA6e2D1AEAAACovGsOskk0MErCYnz8BwAASsJifPwHAQBGJDfvAQAAAH75ubanaVzoScJifPwHAAAcAAAAAAABAHqMaq4CAAAAKYzqplgeJsFIwmJ8/AcAAEjCYnz8BwEAJyaW8gEAAADV1SSs4gAtWUfCYnz8BwAAR8JifPwHAQCO5SuFAQAAADFNbSWFhShsRsJifPwHAABGwmJ8/AcBAOtP628BAAAA7Gcx5aNqps1FwmJ8/AcAAEXCYnz8BwEAmwzy6gEAAAB0xqJp2rscBETCYnz8BwAABQAAAAAAAQA4pAqvAgAAAE3w5BpUYsX2Q8JifPwHAABDwmJ8/AcBALEBhRQBAAAAy/OpoAJNkPlCwmJ8/AcAAELCYnz8BwEAHrq0DAEAAAD8WzOV+VpbLEHCYnz8BwAAQcJifPwHAQDc4b4UAQAAAMPqASBdZj4YP8JifPwHAAANAAAAAAABAOuE6aoCAAAAlsJUQxP6RLA9wmJ8/AcAAD3CYnz8BwEANHpLBgEAAADtxQqq1n8abDzCYnz8BwAAPMJifPwHAQB05OPQAQAAABBi6TXGMJxlO8JifPwHAAA7wmJ8/AcBAPvIqhsBAAAAPaJBmCW4S+o6wmJ8/AcAACUAAAAAAAEAeQ/fvwIAAABzJx0X+G2Z2zjCYnz8BwAAOMJifPwHAQCEi6SjAQAAAGhPWeIgPgmdN8JifPwHAAA3wmJ8/AcBAPTVzv8BAAAAp4LC77QbDHg2wmJ8/AcAADbCYnz8BwEA+O9ZJQEAAADH0bHStkQ+XzXCYnz8BwAAKwAAAAAAAQDe9tmtAgAAAIsi+lW88XVZNMJifPwHAAA0wmJ8/AcBACzw+nEBAAAAKk7s8+c8T+4xwmJ8/AcAADHCYnz8BwEABawwsAEAAAAXlOdvXfvFCDDCYnz8BwAAMMJifPwHAQAoDQM2AQAAAM34ZGfJ7mx+LwAAAAAAAAACAAAAAAACAAAAAAAGAAAANj5xnzzk1RAsAAAAAAAAAB4AAAAAAAEAGKd1/AIAAAAfGjiQYKf/bSoAAAAAAAAAKgAAAAAAAQC2Ur7aAQAAAMjXI9HjYg0eKQAAAAAAAAApAAAAAAABAJCBBSEBAAAAnsk0pdwkCR0mAAAAAAAAACYAAAAAAAEAoTNzeQEAAAA/BZUn6huirSQAAAAAAAAAJAAAAAAAAQAai7RSAQAAAN9Bvs93Xxq1IwAAAAAAAAAjAAAAAAABAAtDQJUBAAAA8VlJUcF26FAiAAAAAAAAAAoAAAAAAAEAujAYLwIAAABWamipDeRkaiEAAAAAAAAAIQAAAAAAAQDfQp7gAQAAAJj71AGwSt3pIAAAAAAAAAAgAAAAAAABAML1Vr4BAAAAxld9iUKHSQ4fAAAAAAAAAB8AAAAAAAEABaZe3wEAAADNy5JktMy59x0AAAAAAAAAGwAAAAAAAQA+2Zb2AgAAALjfPY4GulUtGgAAAAAAAAAaAAAAAAABAH47AugBAAAAZyn/qdNruckZAAAAAAAAABkAAAAAAAEAo6bLmAEAAABVqn0TXPniDhcAAAAAAAAAFwAAAAAAAQAFkViVAQAAABwRYRGNyf4JFgAAAAAAAAAWAAAAAAABAAaPtQkBAAAAdxtsi3zlz4sVAAAAAAAAABUAAAAAAAEApMLR6gEAAAAY3DXKjEufsBQAAAAAAAAAFAAAAAAAAQD/O/txAQAAAO6gx5+2J0mmEwAAAAAAAAALAAAAAAABAJhBcDQCAAAArEoZk1+P2Z8SAAAAAAAAABIAAAAAAAEA0yXiVAEAAAClsQ7b6+AWFREAAAAAAAAAEQAAAAAAAQBTTxB3AQAAADm1h09XNB7uEAAAAAAAAAAQAAAAAAABAPRj9L0BAAAAqUjTa84yDxsJAAAAAAAAAAgAAAAAAAEA62MsxgIAAAA11hrXSXZxegcAAAAAAAAABwAAAAAAAQA3QNz6AQAAAMGZojxhuF7nBgAAAAAAAAAGAAAAAAABAK6AfZkBAAAA\"}"
       data:
         state: present
         cluster_id: 0xfb2a1dda88565b
         version: 3005
         oldest_version: 3005
-        size: 73728
+        size: 81920
         has_current_members: true
         is_database_checked: true
+        confirmed_values: the WAL confirms all values
         summary:
           label: /var/lib/etcd
           cluster_id: 0xfb2a1dda88565b
-          member_id: 0x69613aab7e17b22b
-          member_name: m3
+          member_id: 0x79c4fb063b06262a
+          member_name: m2
           cluster_version: 3.5.0
           has_log: true
           is_log_intact: true
-          term: 4
-          last_term: 4
-          last_index: 89
-          commit: 88
+          term: 3
+          last_term: 3
+          last_index: 88
+          commit: 87
           terms:
             - {term: 1, first: 1, last: 3}
-            - {term: 2, first: 4, last: 11}
-            - {term: 3, first: 12, last: 70}
-            - {term: 4, first: 71, last: 89}
+            - {term: 2, first: 4, last: 69}
+            - {term: 3, first: 70, last: 88}
+          entry_samples: {5-8/3: 1, 16-24/8: 1, 28-56/4: 1, 58-68/2: 1, 71-88: 1}
+          origin: bootstrap
+          has_logged_writes: true
+          last_change: last change 2027-01-01 18:07 UTC (file time; copying can reset it)
           has_backend: true
-          consistent_index: 89
+          consistent_index: 88
           revision: 78
+          keys: "{\"auth\":[1,false],\"bumps\":[],\"checksum\":2560272812,\"compacted\":0,\"complete_shards\":256,\"corrupt\":false,\"gap\":\"\",\"groups\":[\"/\",\"//data/\",\"/probe\"],\"heartbeats_after\":0,\"history_after\":0,\"names\":\"CwAvZGF0YS8wMDE0OAsAL2RhdGEvMDAwNzULAC9kYXRhLzAwMTQ1CwAvZGF0YS8wMDE0NAsAL2RhdGEvMDAxNDMLAC9kYXRhLzAwMTQyCwAvZGF0YS8wMDA5NAsAL2RhdGEvMDAxNDALAC9kYXRhLzAwMTM5CwAvZGF0YS8wMDEzOAsAL2RhdGEvMDAxMzcLAC9kYXRhLzAwMTE1CwAvZGF0YS8wMDEzNQsAL2RhdGEvMDAxMzQLAC9kYXRhLzAwMTMzCwAvZGF0YS8wMDEzMgsAL2RhdGEvMDAwMTcLAC9kYXRhLzAwMDU0CwAvZGF0YS8wMDA1MwsAL2RhdGEvMDAwNTILAC9kYXRhLzAwMDUxCwAvZGF0YS8wMDAzMgsAL2RhdGEvMDAwNDkLAC9kYXRhLzAwMDQ4CwAvZGF0YS8wMDA0NwsAL2RhdGEvMDAwNDYLAC9kYXRhLzAwMDI0CwAvZGF0YS8wMDA0NAsAL2RhdGEvMDAwNDMLAC9kYXRhLzAwMDQyCwAvZGF0YS8wMDA0MQUAcHJvYmULAC9kYXRhLzAwMDI2CwAvZGF0YS8wMDAzOQsAL2RhdGEvMDAwMzgLAC9kYXRhLzAwMDM3CwAvZGF0YS8wMDAzNgsAL2RhdGEvMDAwMDgLAC9kYXRhLzAwMDM0CwAvZGF0YS8wMDAzMwsAL2RhdGEvMDAwMzELAC9kYXRhLzAwMDA2CwAvZGF0YS8wMDAyOQsAL2RhdGEvMDAwMjgLAC9kYXRhLzAwMDI3CwAvZGF0YS8wMDAyMwsAL2RhdGEvMDAwMjILAC9kYXRhLzAwMDIxCwAvZGF0YS8wMDAxMQsAL2RhdGEvMDAwMTkLAC9kYXRhLzAwMDE4CwAvZGF0YS8wMDAxNgsAL2RhdGEvMDAwMDcLAC9kYXRhLzAwMDE0CwAvZGF0YS8wMDAxMwsAL2RhdGEvMDAwMTILAC9kYXRhLzAwMDA5CwAvZGF0YS8wMDAwNAsAL2RhdGEvMDAwMDMLAC9kYXRhLzAwMDAyCwAvZGF0YS8wMDAwMQ==\",\"objects_after\":0,\"revision\":78,\"writes\":\"krx6ss88RAFOAAAAAAAAAE4AAAAAAAEAUIlFVwEAAABN8OQaVGLF9k0AAAAAAAAATQAAAAAAAQD4xDHNAQAAAEvVUsQEQ4lZTAAAAAAAAABMAAAAAAABAClCCOgBAAAALXm9CwRseH1LAAAAAAAAAEsAAAAAAAEA9LCOLAEAAAAynbIRHjlPkEoAAAAAAAAASgAAAAAAAQDoGXGyAQAAANjP2xsRBtBzSQAAAAAAAABJAAAAAAABAJLJ0EQBAAAA3gg4WwuVlI5IAAAAAAAAAEgAAAAAAAEAMIXLRQEAAACBEeXm9ckqzUcAAAAAAAAARwAAAAAAAQDrMDjCAQAAAA4elBjpVBn5RgAAAAAAAABGAAAAAAABAPIiVjoBAAAAi5WS39C1DbhFAAAAAAAAAEUAAAAAAAEABilbGgEAAACvFjOXW4Mco0QAAAAAAAAARAAAAAAAAQChesGNAQAAAMAGG7vwhcUEQwAAAAAAAABDAAAAAAABAKhh0QEBAAAAmtgQRxeiVuRCAAAAAAAAAEIAAAAAAAEA23XnKQEAAAB8WYh/foAV4kEAAAAAAAAAQQAAAAAAAQDonX4iAQAAAP69SVuq/fH/QAAAAAAAAABAAAAAAAABAJfqIRUBAAAA9lW1VaL7EQw/AAAAAAAAAD8AAAAAAAEA9PzaVwEAAAB3G2yLfOXPiz4AAAAAAAAAFQAAAAAAAQAIWj1GAgAAAK1psS1FIzrUPQAAAAAAAAA9AAAAAAABAIaZ3l4BAAAA/lNJKnj/wqE8AAAAAAAAADwAAAAAAAEATjhVEgEAAACecFE7s1Z48jsAAAAAAAAAOwAAAAAAAQBqRoJwAQAAAH/Pn9WlkKR2OgAAAAAAAAA6AAAAAAABACH73S4BAAAAPwWVJ+oboq05AAAAAAAAACQAAAAAAAEAJoZKowIAAAC79TTgMzrezjgAAAAAAAAAOAAAAAAAAQBYdcPNAQAAAKw+fBVDpQiRNwAAAAAAAAA3AAAAAAABAPOCV8gBAAAAWjRtZCACxg82AAAAAAAAADYAAAAAAAEARAdnIwEAAAB+w6oT2XUhHjUAAAAAAAAANQAAAAAAAQDAd9DmAQAAAH75ubanaVzoNAAAAAAAAAAcAAAAAAABALuvwbYCAAAArcGx6haXiu0zAAAAAAAAADMAAAAAAAEAvD6DwgEAAAByyOKVbMJ5sjIAAAAAAAAAMgAAAAAAAQDMUfafAQAAAJdWy/wS8LsVMQAAAAAAAAAxAAAAAAABAE0OtMkBAAAA61MaK2fp4s8wAAAAAAAAADAAAAAAAAEAQwJC6wEAAADN+GRnye5sfi8AAAAAAAAAAgAAAAAAAgAAAAAABgAAAM34ZGfJ7mx+LgAAAAAAAAACAAAAAAACAAAAAAAFAAAAzfhkZ8nubH4tAAAAAAAAAAIAAAAAAAIAAAAAAAQAAAA2PnGfPOTVECwAAAAAAAAAHgAAAAAAAQAYp3X8AgAAAMfRsdK2RD5fKwAAAAAAAAArAAAAAAABAKh8ff8BAAAAHxo4kGCn/20qAAAAAAAAACoAAAAAAAEAtlK+2gEAAADI1yPR42INHikAAAAAAAAAKQAAAAAAAQCQgQUhAQAAACgJYVtUDzUPKAAAAAAAAAAoAAAAAAABALKcRAUBAAAAPxi0B0CoVosnAAAAAAAAAAwAAAAAAAEA3Y6ThgMAAACeyTSl3CQJHSYAAAAAAAAAJgAAAAAAAQChM3N5AQAAAD2iQZgluEvqJQAAAAAAAAAlAAAAAAABAOrbzKABAAAAPwWVJ+oboq0kAAAAAAAAACQAAAAAAAEAGou0UgEAAADfQb7Pd18atSMAAAAAAAAAIwAAAAAAAQALQ0CVAQAAAPFZSVHBduhQIgAAAAAAAAAKAAAAAAABALowGC8CAAAAVmpoqQ3kZGohAAAAAAAAACEAAAAAAAEA30Ke4AEAAACY+9QBsErd6SAAAAAAAAAAIAAAAAAAAQDC9Va+AQAAAMZXfYlCh0kOHwAAAAAAAAAfAAAAAAABAAWmXt8BAAAANj5xnzzk1RAeAAAAAAAAAB4AAAAAAAEAEqrCowEAAADNy5JktMy59x0AAAAAAAAAGwAAAAAAAQA+2Zb2AgAAAH75ubanaVzoHAAAAAAAAAAcAAAAAAABAATH5c0BAAAAzcuSZLTMufcbAAAAAAAAABsAAAAAAAEAlz5LaQEAAAC43z2OBrpVLRoAAAAAAAAAGgAAAAAAAQB+OwLoAQAAAGcp/6nTa7nJGQAAAAAAAAAZAAAAAAABAKOmy5gBAAAARCRkcxCxsigYAAAAAAAAAA8AAAAAAAEAagM/wgIAAABVqn0TXPniDhcAAAAAAAAAFwAAAAAAAQAFkViVAQAAABwRYRGNyf4JFgAAAAAAAAAWAAAAAAABAAaPtQkBAAAAdxtsi3zlz4sVAAAAAAAAABUAAAAAAAEApMLR6gEAAAAY3DXKjEufsBQAAAAAAAAAFAAAAAAAAQD/O/txAQAAAO6gx5+2J0mmEwAAAAAAAAALAAAAAAABAJhBcDQCAAAArEoZk1+P2Z8SAAAAAAAAABIAAAAAAAEA0yXiVAEAAAClsQ7b6+AWFREAAAAAAAAAEQAAAAAAAQBTTxB3AQAAADm1h09XNB7uEAAAAAAAAAAQAAAAAAABAPRj9L0BAAAARCRkcxCxsigPAAAAAAAAAA8AAAAAAAEA3tUWyAEAAAA/GLQHQKhWiw4AAAAAAAAADAAAAAAAAQCCysYdAgAAAMPqASBdZj4YDQAAAAAAAAANAAAAAAABAF3TB0sBAAAAPxi0B0CoVosMAAAAAAAAAAwAAAAAAAEAYFx35wEAAADuoMeftidJpgsAAAAAAAAACwAAAAAAAQC4B0JcAQAAAPFZSVHBduhQCgAAAAAAAAAKAAAAAAABAIrlL6oBAAAAqUjTa84yDxsJAAAAAAAAAAgAAAAAAAEA62MsxgIAAACpSNNrzjIPGwgAAAAAAAAACAAAAAAAAQCiMtZpAQAAADXWGtdJdnF6BwAAAAAAAAAHAAAAAAABADdA3PoBAAAAwZmiPGG4XucGAAAAAAAAAAYAAAAAAAEAroB9mQEAAAB0xqJp2rscBAUAAAAAAAAABQAAAAAAAQApHv5DAQAAAM34ZGfJ7mx+BAAAAAAAAAACAAAAAAACAAAAAAADAAAAzfhkZ8nubH4DAAAAAAAAAAIAAAAAAAIAAAAAAAIAAADN+GRnye5sfgIAAAAAAAAAAgAAAAAAAgAAAAAAAQAAAA==\"}"
           samples: {8-16/8: 1, 20-48/4: 1, 50-62/2: 1, 63-78: 1}
           repair_loss: 0
+          peer_urls: [http://10.77.0.2:2380]
+          partner_urls: [http://10.77.0.3:2380, http://10.77.0.1:2380]
         repair: {is_possible: yes}
-      process: {is_running: true, age: 1, is_connected: yes}
-      configuration: {name: m3}
+      search: {addresses: []}
+      process: {is_running: true, age: 4, is_connected: yes}
+      configuration: {name: m2}
       site:
         quota: 2147483648
         free_bytes: 356343808
         max_learners: 1
-        advertised_peer_urls: [http://10.77.0.3:2380]
-        listen_peer_urls: [http://10.77.0.3:2380]
-        listens_on: {http://10.77.0.3:2380: yes}
-      log: {lines: [cluster ID mismatch]}
+        advertised_peer_urls: [http://10.77.0.2:2380]
+        listen_peer_urls: [http://10.77.0.2:2380]
+        listens_on: {http://10.77.0.2:2380: yes}
+      log: {lines: [" is starting a new election at term 2", cluster ID mismatch]}
       commands:
         etcdctl_of_leader: etcdctl
         free_quota:
           - sentence: free space in the database, so that etcd accepts writes again
             is_one_line: true
           - {command: etcdctl compact --physical 78 --command-timeout=10m, place: {kind: here}}
-          - command: etcdctl defrag --endpoints=127.0.0.1:2379,http://10.77.0.1:2379,http://10.77.0.2:2379 --command-timeout=10m
+          - command: etcdctl defrag --endpoints=127.0.0.1:2379,http://10.77.0.3:2379,http://10.77.0.1:2379 --command-timeout=10m
             place: {kind: here}
           - {command: etcdctl alarm disarm, place: {kind: here}}
       checked: [database, WAL, alarms, free space, configuration, certificates, other members,
@@ -165,63 +186,13 @@ commands:
     advice: {cause: cluster-id-mismatch, next: [look, look, look, compare]}
     apply: in-use
     prints: |
-      etcd on m3 is in a different cluster than m1.
-      evidence  cluster ID mismatch: m3 has fb2a1dda88565b, and m1 has
-                a5676433f9828050 (etcd logs "cluster ID mismatch")
-                this disk has 77 writes, and m1 has 123 writes
-      data      term 4, index 89; a repair would lose nothing on this disk
-      note      if a common state is lost for good, stop etcd on m1 and m2 and recover
-                the best copy
-      next      on m1: etcd-rescue diagnose --json > m1.json
-                on m2: etcd-rescue diagnose --json > m2.json
-                here:  etcd-rescue diagnose /var/lib/etcd --json > m3.json
-                copy the files to this machine, then compare them:
-                here:  etcd-rescue compare m1.json m2.json m3.json
-  - diagnose: m2
-    like: m3
-    observed:
-      self: {member: m2.2, is_leader: true}
-      others:
-        - member: m3.2
-          reach: has-leader
-          cluster_id: 0xfb2a1dda88565b
-          members: [m3.2, m1.2, m2.2]
-          reads: yes
-          cluster: {alarms: [], db_size: 73728, version: 3005, needs_login: no}
-          revision: 78
-          hash: {revision: 78, hash: 4057218255}
-        - member: m1.2
-          reach: has-leader
-          cluster_id: 0xa5676433f9828050
-          members: [m1.3]
-          is_leader: true
-          reads: yes
-          cluster: {alarms: [], db_size: 90112, version: 3005, needs_login: no}
-          revision: 8696000000124
-      data: {summary: {member_id: 0x79c4fb063b06262a, member_name: m2}}
-      process: {age: 2}
-      configuration: {name: m2}
-      site:
-        advertised_peer_urls: [http://10.77.0.2:2380]
-        listen_peer_urls: [http://10.77.0.2:2380]
-        listens_on: {http://10.77.0.2:2380: yes}
-      log: {lines: [" is starting a new election at term 3", cluster ID mismatch]}
-      commands:
-        free_quota:
-          - sentence: free space in the database, so that etcd accepts writes again
-            is_one_line: true
-          - {command: etcdctl compact --physical 78 --command-timeout=10m, place: {kind: here}}
-          - command: etcdctl defrag --endpoints=127.0.0.1:2379,http://10.77.0.3:2379,http://10.77.0.1:2379 --command-timeout=10m
-            place: {kind: here}
-          - {command: etcdctl alarm disarm, place: {kind: here}}
-    advice: {cause: cluster-id-mismatch, next: [look, look, look, compare]}
-    apply: in-use
-    prints: |
       etcd on m2 is in a different cluster than m1.
       evidence  cluster ID mismatch: m2 has fb2a1dda88565b, and m1 has
-                a5676433f9828050 (etcd logs "cluster ID mismatch")
-                this disk has 77 writes, and m1 has 123 writes
-      data      term 4, index 89; a repair would lose nothing on this disk
+                10b33238abbbc025 (etcd logs "cluster ID mismatch")
+                keeping this disk may undo a restore, and loses 59 keys under /data/;
+                and changes to 12 keys under /data/. Keeping m1 loses 24 keys under
+                /data/; and changes to 7 keys under /data/
+      data      term 3, index 88; a repair would lose nothing on this disk
       note      if a common state is lost for good, stop etcd on m1 and m3 and recover
                 the best copy
       next      on m1: etcd-rescue diagnose --json > m1.json
@@ -234,7 +205,7 @@ commands:
     observed:
       self:
         member: m1.3
-        cluster_id: 0xa5676433f9828050
+        cluster_id: 0x10b33238abbbc025
         members: [m1.3]
         revision: none
         hash: none
@@ -245,35 +216,66 @@ commands:
           members: [m3.2, m1.2, m2.2]
           is_leader: true
           reads: yes
-          cluster: {alarms: [], db_size: 73728, version: 3005, needs_login: no}
+          cluster: {alarms: [], db_size: 81920, version: 3005, needs_login: no}
           revision: 78
+          data:
+            cluster_id: 0xfb2a1dda88565b
+            member_id: 0x79c4fb063b06262a
+            last_term: 3
+            last_index: 88
+            followers:
+              - {id: 0x69613aab7e17b22b, match: 88, next: 89}
+              - {id: 0x69d88a3f5ae88b6f, next: 70}
+              - {id: 0x79c4fb063b06262a, match: 88, next: 89}
+            has_backend: true
+            revision: 78
+            keys: "{\"answers\":[[9109918695054178509,47,0,false,true]],\"bumps\":[],\"checksum\":290398975,\"compacted\":78,\"complete_shards\":256,\"corrupt\":false,\"gap\":\"\",\"groups\":[\"/\",\"//data/\",\"/probe\"],\"heartbeats_after\":0,\"history_after\":78,\"names\":\"CwAvZGF0YS8wMDE0OAsAL2RhdGEvMDAwNzULAC9kYXRhLzAwMTQ1CwAvZGF0YS8wMDE0NAsAL2RhdGEvMDAxNDMLAC9kYXRhLzAwMTQyCwAvZGF0YS8wMDA5NAsAL2RhdGEvMDAxNDALAC9kYXRhLzAwMTM5CwAvZGF0YS8wMDEzOAsAL2RhdGEvMDAxMzcLAC9kYXRhLzAwMTE1CwAvZGF0YS8wMDEzNQsAL2RhdGEvMDAxMzQLAC9kYXRhLzAwMTMzCwAvZGF0YS8wMDEzMgsAL2RhdGEvMDAwMTcLAC9kYXRhLzAwMDU0CwAvZGF0YS8wMDA1MwsAL2RhdGEvMDAwNTILAC9kYXRhLzAwMDUxCwAvZGF0YS8wMDAzMgsAL2RhdGEvMDAwNDkLAC9kYXRhLzAwMDQ4CwAvZGF0YS8wMDA0NwsAL2RhdGEvMDAwNDYLAC9kYXRhLzAwMDI0CwAvZGF0YS8wMDA0NAsAL2RhdGEvMDAwNDMLAC9kYXRhLzAwMDQyCwAvZGF0YS8wMDA0MQUAcHJvYmULAC9kYXRhLzAwMDI2CwAvZGF0YS8wMDAzOQsAL2RhdGEvMDAwMzgLAC9kYXRhLzAwMDM3CwAvZGF0YS8wMDAzNgsAL2RhdGEvMDAwMDgLAC9kYXRhLzAwMDM0CwAvZGF0YS8wMDAzMwsAL2RhdGEvMDAwMzELAC9kYXRhLzAwMDA2CwAvZGF0YS8wMDAyOQsAL2RhdGEvMDAwMjgLAC9kYXRhLzAwMDI3CwAvZGF0YS8wMDAyMwsAL2RhdGEvMDAwMjILAC9kYXRhLzAwMDIxCwAvZGF0YS8wMDAxMQsAL2RhdGEvMDAwMTkLAC9kYXRhLzAwMDE4CwAvZGF0YS8wMDAxNgsAL2RhdGEvMDAwMDcLAC9kYXRhLzAwMDE0CwAvZGF0YS8wMDAxMwsAL2RhdGEvMDAwMTILAC9kYXRhLzAwMDA5CwAvZGF0YS8wMDAwNAsAL2RhdGEvMDAwMDMLAC9kYXRhLzAwMDAyCwAvZGF0YS8wMDAwMQ==\",\"objects_after\":0,\"revision\":78,\"writes\":\"krx6ss88RAFOAAAAAAAAAE4AAAAAAAEAUIlFVwEAAABN8OQaVGLF9k0AAAAAAAAATQAAAAAAAQD4xDHNAQAAAEvVUsQEQ4lZTAAAAAAAAABMAAAAAAABAClCCOgBAAAALXm9CwRseH1LAAAAAAAAAEsAAAAAAAEA9LCOLAEAAAAynbIRHjlPkEoAAAAAAAAASgAAAAAAAQDoGXGyAQAAANjP2xsRBtBzSQAAAAAAAABJAAAAAAABAJLJ0EQBAAAA3gg4WwuVlI5IAAAAAAAAAEgAAAAAAAEAMIXLRQEAAACBEeXm9ckqzUcAAAAAAAAARwAAAAAAAQDrMDjCAQAAAA4elBjpVBn5RgAAAAAAAABGAAAAAAABAPIiVjoBAAAAi5WS39C1DbhFAAAAAAAAAEUAAAAAAAEABilbGgEAAACvFjOXW4Mco0QAAAAAAAAARAAAAAAAAQChesGNAQAAAMAGG7vwhcUEQwAAAAAAAABDAAAAAAABAKhh0QEBAAAAmtgQRxeiVuRCAAAAAAAAAEIAAAAAAAEA23XnKQEAAAB8WYh/foAV4kEAAAAAAAAAQQAAAAAAAQDonX4iAQAAAP69SVuq/fH/QAAAAAAAAABAAAAAAAABAJfqIRUBAAAA9lW1VaL7EQw/AAAAAAAAAD8AAAAAAAEA9PzaVwEAAAB3G2yLfOXPiz4AAAAAAAAAFQAAAAAAAQAIWj1GAgAAAK1psS1FIzrUPQAAAAAAAAA9AAAAAAABAIaZ3l4BAAAA/lNJKnj/wqE8AAAAAAAAADwAAAAAAAEATjhVEgEAAACecFE7s1Z48jsAAAAAAAAAOwAAAAAAAQBqRoJwAQAAAH/Pn9WlkKR2OgAAAAAAAAA6AAAAAAABACH73S4BAAAAPwWVJ+oboq05AAAAAAAAACQAAAAAAAEAJoZKowIAAAC79TTgMzrezjgAAAAAAAAAOAAAAAAAAQBYdcPNAQAAAKw+fBVDpQiRNwAAAAAAAAA3AAAAAAABAPOCV8gBAAAAWjRtZCACxg82AAAAAAAAADYAAAAAAAEARAdnIwEAAAB+w6oT2XUhHjUAAAAAAAAANQAAAAAAAQDAd9DmAQAAAH75ubanaVzoNAAAAAAAAAAcAAAAAAABALuvwbYCAAAArcGx6haXiu0zAAAAAAAAADMAAAAAAAEAvD6DwgEAAAByyOKVbMJ5sjIAAAAAAAAAMgAAAAAAAQDMUfafAQAAAJdWy/wS8LsVMQAAAAAAAAAxAAAAAAABAE0OtMkBAAAA61MaK2fp4s8wAAAAAAAAADAAAAAAAAEAQwJC6wEAAADN+GRnye5sfi8AAAAAAAAAAgAAAAAAAgAAAAAABgAAADY+cZ885NUQLAAAAAAAAAAeAAAAAAABABindfwCAAAAx9Gx0rZEPl8rAAAAAAAAACsAAAAAAAEAqHx9/wEAAAAfGjiQYKf/bSoAAAAAAAAAKgAAAAAAAQC2Ur7aAQAAAMjXI9HjYg0eKQAAAAAAAAApAAAAAAABAJCBBSEBAAAAKAlhW1QPNQ8oAAAAAAAAACgAAAAAAAEAspxEBQEAAAA/GLQHQKhWiycAAAAAAAAADAAAAAAAAQDdjpOGAwAAAJ7JNKXcJAkdJgAAAAAAAAAmAAAAAAABAKEzc3kBAAAAPaJBmCW4S+olAAAAAAAAACUAAAAAAAEA6tvMoAEAAADfQb7Pd18atSMAAAAAAAAAIwAAAAAAAQALQ0CVAQAAAPFZSVHBduhQIgAAAAAAAAAKAAAAAAABALowGC8CAAAAVmpoqQ3kZGohAAAAAAAAACEAAAAAAAEA30Ke4AEAAACY+9QBsErd6SAAAAAAAAAAIAAAAAAAAQDC9Va+AQAAAMZXfYlCh0kOHwAAAAAAAAAfAAAAAAABAAWmXt8BAAAAzcuSZLTMufcdAAAAAAAAABsAAAAAAAEAPtmW9gIAAAC43z2OBrpVLRoAAAAAAAAAGgAAAAAAAQB+OwLoAQAAAGcp/6nTa7nJGQAAAAAAAAAZAAAAAAABAKOmy5gBAAAARCRkcxCxsigYAAAAAAAAAA8AAAAAAAEAagM/wgIAAABVqn0TXPniDhcAAAAAAAAAFwAAAAAAAQAFkViVAQAAABwRYRGNyf4JFgAAAAAAAAAWAAAAAAABAAaPtQkBAAAAGNw1yoxLn7AUAAAAAAAAABQAAAAAAAEA/zv7cQEAAADuoMeftidJphMAAAAAAAAACwAAAAAAAQCYQXA0AgAAAKxKGZNfj9mfEgAAAAAAAAASAAAAAAABANMl4lQBAAAApbEO2+vgFhURAAAAAAAAABEAAAAAAAEAU08QdwEAAAA5tYdPVzQe7hAAAAAAAAAAEAAAAAAAAQD0Y/S9AQAAAMPqASBdZj4YDQAAAAAAAAANAAAAAAABAF3TB0sBAAAAqUjTa84yDxsJAAAAAAAAAAgAAAAAAAEA62MsxgIAAAA11hrXSXZxegcAAAAAAAAABwAAAAAAAQA3QNz6AQAAAMGZojxhuF7nBgAAAAAAAAAGAAAAAAABAK6AfZkBAAAAdMaiadq7HAQFAAAAAAAAAAUAAAAAAAEAKR7+QwEAAAA=\"}"
         - member: m3
           reach: has-leader
           cluster_id: 0xfb2a1dda88565b
           members: [m3.2, m1.2, m2.2]
           reads: yes
-          cluster: {alarms: [], db_size: 73728, version: 3005, needs_login: no}
+          cluster: {alarms: [], db_size: 77824, version: 3005, needs_login: no}
           revision: 78
+          data:
+            cluster_id: 0xfb2a1dda88565b
+            member_id: 0x79c4fb063b06262a
+            last_term: 3
+            last_index: 88
+            followers:
+              - {id: 0x69613aab7e17b22b, match: 88, next: 89}
+              - {id: 0x69d88a3f5ae88b6f, next: 70}
+              - {id: 0x79c4fb063b06262a, match: 88, next: 89}
+            has_backend: true
+            revision: 78
+            keys: "{\"answers\":[[9109918695054178509,47,0,false,true]],\"bumps\":[],\"checksum\":290398975,\"compacted\":78,\"complete_shards\":256,\"corrupt\":false,\"gap\":\"\",\"groups\":[\"/\",\"//data/\",\"/probe\"],\"heartbeats_after\":0,\"history_after\":78,\"names\":\"CwAvZGF0YS8wMDE0OAsAL2RhdGEvMDAwNzULAC9kYXRhLzAwMTQ1CwAvZGF0YS8wMDE0NAsAL2RhdGEvMDAxNDMLAC9kYXRhLzAwMTQyCwAvZGF0YS8wMDA5NAsAL2RhdGEvMDAxNDALAC9kYXRhLzAwMTM5CwAvZGF0YS8wMDEzOAsAL2RhdGEvMDAxMzcLAC9kYXRhLzAwMTE1CwAvZGF0YS8wMDEzNQsAL2RhdGEvMDAxMzQLAC9kYXRhLzAwMTMzCwAvZGF0YS8wMDEzMgsAL2RhdGEvMDAwMTcLAC9kYXRhLzAwMDU0CwAvZGF0YS8wMDA1MwsAL2RhdGEvMDAwNTILAC9kYXRhLzAwMDUxCwAvZGF0YS8wMDAzMgsAL2RhdGEvMDAwNDkLAC9kYXRhLzAwMDQ4CwAvZGF0YS8wMDA0NwsAL2RhdGEvMDAwNDYLAC9kYXRhLzAwMDI0CwAvZGF0YS8wMDA0NAsAL2RhdGEvMDAwNDMLAC9kYXRhLzAwMDQyCwAvZGF0YS8wMDA0MQUAcHJvYmULAC9kYXRhLzAwMDI2CwAvZGF0YS8wMDAzOQsAL2RhdGEvMDAwMzgLAC9kYXRhLzAwMDM3CwAvZGF0YS8wMDAzNgsAL2RhdGEvMDAwMDgLAC9kYXRhLzAwMDM0CwAvZGF0YS8wMDAzMwsAL2RhdGEvMDAwMzELAC9kYXRhLzAwMDA2CwAvZGF0YS8wMDAyOQsAL2RhdGEvMDAwMjgLAC9kYXRhLzAwMDI3CwAvZGF0YS8wMDAyMwsAL2RhdGEvMDAwMjILAC9kYXRhLzAwMDIxCwAvZGF0YS8wMDAxMQsAL2RhdGEvMDAwMTkLAC9kYXRhLzAwMDE4CwAvZGF0YS8wMDAxNgsAL2RhdGEvMDAwMDcLAC9kYXRhLzAwMDE0CwAvZGF0YS8wMDAxMwsAL2RhdGEvMDAwMTILAC9kYXRhLzAwMDA5CwAvZGF0YS8wMDAwNAsAL2RhdGEvMDAwMDMLAC9kYXRhLzAwMDAyCwAvZGF0YS8wMDAwMQ==\",\"objects_after\":0,\"revision\":78,\"writes\":\"krx6ss88RAFOAAAAAAAAAE4AAAAAAAEAUIlFVwEAAABN8OQaVGLF9k0AAAAAAAAATQAAAAAAAQD4xDHNAQAAAEvVUsQEQ4lZTAAAAAAAAABMAAAAAAABAClCCOgBAAAALXm9CwRseH1LAAAAAAAAAEsAAAAAAAEA9LCOLAEAAAAynbIRHjlPkEoAAAAAAAAASgAAAAAAAQDoGXGyAQAAANjP2xsRBtBzSQAAAAAAAABJAAAAAAABAJLJ0EQBAAAA3gg4WwuVlI5IAAAAAAAAAEgAAAAAAAEAMIXLRQEAAACBEeXm9ckqzUcAAAAAAAAARwAAAAAAAQDrMDjCAQAAAA4elBjpVBn5RgAAAAAAAABGAAAAAAABAPIiVjoBAAAAi5WS39C1DbhFAAAAAAAAAEUAAAAAAAEABilbGgEAAACvFjOXW4Mco0QAAAAAAAAARAAAAAAAAQChesGNAQAAAMAGG7vwhcUEQwAAAAAAAABDAAAAAAABAKhh0QEBAAAAmtgQRxeiVuRCAAAAAAAAAEIAAAAAAAEA23XnKQEAAAB8WYh/foAV4kEAAAAAAAAAQQAAAAAAAQDonX4iAQAAAP69SVuq/fH/QAAAAAAAAABAAAAAAAABAJfqIRUBAAAA9lW1VaL7EQw/AAAAAAAAAD8AAAAAAAEA9PzaVwEAAAB3G2yLfOXPiz4AAAAAAAAAFQAAAAAAAQAIWj1GAgAAAK1psS1FIzrUPQAAAAAAAAA9AAAAAAABAIaZ3l4BAAAA/lNJKnj/wqE8AAAAAAAAADwAAAAAAAEATjhVEgEAAACecFE7s1Z48jsAAAAAAAAAOwAAAAAAAQBqRoJwAQAAAH/Pn9WlkKR2OgAAAAAAAAA6AAAAAAABACH73S4BAAAAPwWVJ+oboq05AAAAAAAAACQAAAAAAAEAJoZKowIAAAC79TTgMzrezjgAAAAAAAAAOAAAAAAAAQBYdcPNAQAAAKw+fBVDpQiRNwAAAAAAAAA3AAAAAAABAPOCV8gBAAAAWjRtZCACxg82AAAAAAAAADYAAAAAAAEARAdnIwEAAAB+w6oT2XUhHjUAAAAAAAAANQAAAAAAAQDAd9DmAQAAAH75ubanaVzoNAAAAAAAAAAcAAAAAAABALuvwbYCAAAArcGx6haXiu0zAAAAAAAAADMAAAAAAAEAvD6DwgEAAAByyOKVbMJ5sjIAAAAAAAAAMgAAAAAAAQDMUfafAQAAAJdWy/wS8LsVMQAAAAAAAAAxAAAAAAABAE0OtMkBAAAA61MaK2fp4s8wAAAAAAAAADAAAAAAAAEAQwJC6wEAAADN+GRnye5sfi8AAAAAAAAAAgAAAAAAAgAAAAAABgAAADY+cZ885NUQLAAAAAAAAAAeAAAAAAABABindfwCAAAAx9Gx0rZEPl8rAAAAAAAAACsAAAAAAAEAqHx9/wEAAAAfGjiQYKf/bSoAAAAAAAAAKgAAAAAAAQC2Ur7aAQAAAMjXI9HjYg0eKQAAAAAAAAApAAAAAAABAJCBBSEBAAAAKAlhW1QPNQ8oAAAAAAAAACgAAAAAAAEAspxEBQEAAAA/GLQHQKhWiycAAAAAAAAADAAAAAAAAQDdjpOGAwAAAJ7JNKXcJAkdJgAAAAAAAAAmAAAAAAABAKEzc3kBAAAAPaJBmCW4S+olAAAAAAAAACUAAAAAAAEA6tvMoAEAAADfQb7Pd18atSMAAAAAAAAAIwAAAAAAAQALQ0CVAQAAAPFZSVHBduhQIgAAAAAAAAAKAAAAAAABALowGC8CAAAAVmpoqQ3kZGohAAAAAAAAACEAAAAAAAEA30Ke4AEAAACY+9QBsErd6SAAAAAAAAAAIAAAAAAAAQDC9Va+AQAAAMZXfYlCh0kOHwAAAAAAAAAfAAAAAAABAAWmXt8BAAAAzcuSZLTMufcdAAAAAAAAABsAAAAAAAEAPtmW9gIAAAC43z2OBrpVLRoAAAAAAAAAGgAAAAAAAQB+OwLoAQAAAGcp/6nTa7nJGQAAAAAAAAAZAAAAAAABAKOmy5gBAAAARCRkcxCxsigYAAAAAAAAAA8AAAAAAAEAagM/wgIAAABVqn0TXPniDhcAAAAAAAAAFwAAAAAAAQAFkViVAQAAABwRYRGNyf4JFgAAAAAAAAAWAAAAAAABAAaPtQkBAAAAGNw1yoxLn7AUAAAAAAAAABQAAAAAAAEA/zv7cQEAAADuoMeftidJphMAAAAAAAAACwAAAAAAAQCYQXA0AgAAAKxKGZNfj9mfEgAAAAAAAAASAAAAAAABANMl4lQBAAAApbEO2+vgFhURAAAAAAAAABEAAAAAAAEAU08QdwEAAAA5tYdPVzQe7hAAAAAAAAAAEAAAAAAAAQD0Y/S9AQAAAMPqASBdZj4YDQAAAAAAAAANAAAAAAABAF3TB0sBAAAAqUjTa84yDxsJAAAAAAAAAAgAAAAAAAEA62MsxgIAAAA11hrXSXZxegcAAAAAAAAABwAAAAAAAQA3QNz6AQAAAMGZojxhuF7nBgAAAAAAAAAGAAAAAAABAK6AfZkBAAAAdMaiadq7HAQFAAAAAAAAAAUAAAAAAAEAKR7+QwEAAAA=\"}"
       data:
-        cluster_id: 0xa5676433f9828050
-        size: 90112
+        cluster_id: 0x10b33238abbbc025
+        size: 98304
+        confirmed_values: the WAL confirms only the values of 77 recent revisions
         summary:
-          cluster_id: 0xa5676433f9828050
-          member_id: 0xf0cac59f299d9cfd
+          cluster_id: 0x10b33238abbbc025
+          member_id: 0x81e91febb2272458
           member_name: m1
-          term: 86960001
-          last_term: 86960001
-          last_index: 136
-          commit: 136
-          terms: [{term: 86960001, first: 56, last: 136}]
-          consistent_index: 135
-          revision: 8696000000124
-          compact_revision: 8696000000047
-          samples: {16-40/8: 1, 8696000000048-8696000000064/8: 1, 8696000000068-8696000000092/4: 1,
-                    8696000000094-8696000000108/2: 1, 8696000000109-8696000000124: 1}
-          bumps: [{from: 47, to: 8696000000047}]
+          term: 87810001
+          last_term: 87810001
+          last_index: 135
+          commit: 135
+          terms: [{term: 87810001, first: 55, last: 135}]
+          entry_samples: {56-72/8: 2, 76-88/4: 2, 92-104/4: 1, 106-120/2: 1, 121-135: 1}
+          origin: restore
+          replaced_cluster: 0
+          consistent_index: 134
+          revision: 8781000000124
+          compact_revision: 8781000000047
+          keys: "{\"auth\":[1,false],\"bumps\":[[47,8781000000047]],\"checksum\":69758998,\"compacted\":8781000000047,\"complete_shards\":256,\"corrupt\":false,\"gap\":\"\",\"groups\":[\"/\",\"//data/\",\"/probe\"],\"heartbeats_after\":0,\"history_after\":8781000000047,\"names\":\"CwAvZGF0YS8wMDE0NwsAL2RhdGEvMDAwNTgLAC9kYXRhLzAwMTMwCwAvZGF0YS8wMDEyOQsAL2RhdGEvMDAxMjgLAC9kYXRhLzAwMTI3CwAvZGF0YS8wMDA3MgsAL2RhdGEvMDAxMjULAC9kYXRhLzAwMTI0CwAvZGF0YS8wMDEyMwsAL2RhdGEvMDAxMjILAC9kYXRhLzAwMDcwCwAvZGF0YS8wMDEyMAsAL2RhdGEvMDAxMTkLAC9kYXRhLzAwMTE4CwAvZGF0YS8wMDExNwsAL2RhdGEvMDAwNDgLAC9kYXRhLzAwMTE1CwAvZGF0YS8wMDExNAsAL2RhdGEvMDAxMTMLAC9kYXRhLzAwMTEyCwAvZGF0YS8wMDAxMQsAL2RhdGEvMDAxMTALAC9kYXRhLzAwMTA5CwAvZGF0YS8wMDEwOAsAL2RhdGEvMDAxMDcLAC9kYXRhLzAwMDA4CwAvZGF0YS8wMDEwNQsAL2RhdGEvMDAxMDQLAC9kYXRhLzAwMTAzCwAvZGF0YS8wMDEwMgsAL2RhdGEvMDAwMzYLAC9kYXRhLzAwMTAwCwAvZGF0YS8wMDA5OQsAL2RhdGEvMDAwOTgLAC9kYXRhLzAwMDk3CwAvZGF0YS8wMDA1OQsAL2RhdGEvMDAwOTULAC9kYXRhLzAwMDk0CwAvZGF0YS8wMDA5MwsAL2RhdGEvMDAwOTILAC9kYXRhLzAwMDY1CwAvZGF0YS8wMDA5MAsAL2RhdGEvMDAwODkLAC9kYXRhLzAwMDg4CwAvZGF0YS8wMDA4NwsAL2RhdGEvMDAwODULAC9kYXRhLzAwMDg0CwAvZGF0YS8wMDA4MwsAL2RhdGEvMDAwODILAC9kYXRhLzAwMDI0CwAvZGF0YS8wMDA4MAsAL2RhdGEvMDAwNzkLAC9kYXRhLzAwMDc4CwAvZGF0YS8wMDA3NwsAL2RhdGEvMDAwMDELAC9kYXRhLzAwMDc1CwAvZGF0YS8wMDA3NAsAL2RhdGEvMDAwNzMLAC9kYXRhLzAwMDA5CwAvZGF0YS8wMDA2OQsAL2RhdGEvMDAwNjgLAC9kYXRhLzAwMDY3CwAvZGF0YS8wMDAzMwsAL2RhdGEvMDAwNjQLAC9kYXRhLzAwMDYzCwAvZGF0YS8wMDA2MgsAL2RhdGEvMDAwMzkLAC9kYXRhLzAwMDYwCwAvZGF0YS8wMDA1NwsAL2RhdGEvMDAwNTYFAHByb2JlCwAvZGF0YS8wMDAyNgsAL2RhdGEvMDAwMzgLAC9kYXRhLzAwMDM3CwAvZGF0YS8wMDAzNAsAL2RhdGEvMDAwMzILAC9kYXRhLzAwMDMxCwAvZGF0YS8wMDAwNgsAL2RhdGEvMDAwMjkLAC9kYXRhLzAwMDI4CwAvZGF0YS8wMDAyNwsAL2RhdGEvMDAwMjMLAC9kYXRhLzAwMDIyCwAvZGF0YS8wMDAyMQsAL2RhdGEvMDAwMTkLAC9kYXRhLzAwMDE4CwAvZGF0YS8wMDAxNwsAL2RhdGEvMDAwMTYLAC9kYXRhLzAwMDA3CwAvZGF0YS8wMDAxNAsAL2RhdGEvMDAwMTMLAC9kYXRhLzAwMDEyCwAvZGF0YS8wMDAwNAsAL2RhdGEvMDAwMDMLAC9kYXRhLzAwMDAy\",\"objects_after\":0,\"revision\":8781000000124,\"writes\":\"65ybf53hKh18wmJ8/AcAAHzCYnz8BwEAqc6YEwEAAAD5r9KjWu3jI3vCYnz8BwAAMsJifPwHAQBVgXagAgAAAEXpBY3ZCEL5esJifPwHAAB6wmJ8/AcBAIZmqWQBAAAAXO/AN/vSbE15wmJ8/AcAAHnCYnz8BwEA3MzMPgEAAACIEll1KoswxHjCYnz8BwAAeMJifPwHAQCeRa0qAQAAABiiNmAL7FdJd8JifPwHAAB3wmJ8/AcBACs1oX0BAAAAwogb4i0Y6k12wmJ8/AcAAEDCYnz8BwEAHflK6QIAAACUpO2FasgSZ3XCYnz8BwAAdcJifPwHAQAZC0pYAQAAAH+kGpMtci3PdMJifPwHAAB0wmJ8/AcBAOdJwfsBAAAAV3BfvBEJhU1zwmJ8/AcAAHPCYnz8BwEA9P3n8AEAAACwHqENLR7PxXLCYnz8BwAAcsJifPwHAQCfXkE8AQAAAPN4uIzqOKBgccJifPwHAAA+wmJ8/AcBAF6+NsACAAAAc4AlWbmnuWtwwmJ8/AcAAHDCYnz8BwEAdE9Y4QEAAAAoXT71smcBWG/CYnz8BwAAb8JifPwHAQB0X37sAQAAAIBkOM88bbCcbsJifPwHAABuwmJ8/AcBAJAr/ekBAAAAzVpQu8bMjeBtwmJ8/AcAAG3CYnz8BwEAxbMnbwEAAACsPnwVQ6UIkWzCYnz8BwAAbMJifPwHAQA1ZcNnAQAAAMAGG7vwhcUEa8JifPwHAABrwmJ8/AcBAI0RW2IBAAAAAmRoFxmauplqwmJ8/AcAAGrCYnz8BwEAEYF6wwEAAAAW0yNH2Xcdg2nCYnz8BwAAacJifPwHAQB2ISL8AQAAAIQDS8kZmWmQaMJifPwHAABowmJ8/AcBAGj5FrcBAAAARCRkcxCxsihnwmJ8/AcAAA8AAAAAAAEAsIfcPAMAAADtU5eGMKlWNmbCYnz8BwAAZsJifPwHAQB4rhUxAQAAAM3NXquL5LugZcJifPwHAABlwmJ8/AcBAHAE+NEBAAAAVKEG3qiwufZkwmJ8/AcAAGTCYnz8BwEAj2h9KAEAAAC7JnIMmpkXy2PCYnz8BwAAY8JifPwHAQAokVQ/AQAAAD8YtAdAqFaLYsJifPwHAAAMAAAAAAABAL+2DT4EAAAAli3pKjFWKX9hwmJ8/AcAAGHCYnz8BwEA7cgz2QEAAAAwn7uYkPoAGGDCYnz8BwAAYMJifPwHAQDViRbqAQAAAHLvuFKBcqyAX8JifPwHAABfwmJ8/AcBAGuGNl4BAAAA7S0m4Dx4vDdewmJ8/AcAAF7CYnz8BwEA1+NiJwEAAAAoCWFbVA81D13CYnz8BwAAKAAAAAAAAQDlOwPoAwAAAIGvrsXA9ZXDXMJifPwHAABcwmJ8/AcBABhIGMYBAAAAPorObW3SGA5bwmJ8/AcAAFvCYnz8BwEAu+II9AEAAACkXyef4g7qmlrCYnz8BwAAWsJifPwHAQAHJXvFAQAAADha9xsJWzlyWcJifPwHAABZwmJ8/AcBALYkpGwBAAAAZnTQyixL1HBYwmJ8/AcAADPCYnz8BwEAhF+zIQIAAAAFFK3UPBr8OVfCYnz8BwAAV8JifPwHAQCKyWLDAQAAAN4IOFsLlZSOVsJifPwHAABWwmJ8/AcBADtXgCkBAAAABeok/4VfuBVVwmJ8/AcAAFXCYnz8BwEA4HdZUwEAAADCCG2WFhzKi1TCYnz8BwAAVMJifPwHAQBSelOCAQAAADMSx4/F6GexU8JifPwHAAA5wmJ8/AcBAD+AIWICAAAACNrb6xe6A/RSwmJ8/AcAAFLCYnz8BwEAhHWWCgEAAACGNaGP+qOY0VHCYnz8BwAAUcJifPwHAQDI1/Y+AQAAAOJkiqLGA8tUUMJifPwHAABQwmJ8/AcBAJ+yXoYBAAAA99rnVkGxT1lPwmJ8/AcAAE/CYnz8BwEAeVPH0QEAAAAoCWFbVA81D07CYnz8BwAAKAAAAAAAAQBWTeSjAgAAAJ3aKv3hN8PnTcJifPwHAABNwmJ8/AcBAAAROZ4BAAAAj1ocPRl/jvZMwmJ8/AcAAEzCYnz8BwEARpgqiAEAAAD48qoOERAxFUvCYnz8BwAAS8JifPwHAQDp7YPUAQAAAKi8aw6ySTQwSsJifPwHAABKwmJ8/AcBAEYkN+8BAAAAfvm5tqdpXOhJwmJ8/AcAABwAAAAAAAEAeoxqrgIAAAApjOqmWB4mwUjCYnz8BwAASMJifPwHAQAnJpbyAQAAANXVJKziAC1ZR8JifPwHAABHwmJ8/AcBAI7lK4UBAAAAMU1tJYWFKGxGwmJ8/AcAAEbCYnz8BwEA60/rbwEAAADsZzHlo2qmzUXCYnz8BwAARcJifPwHAQCbDPLqAQAAAHTGomnauxwERMJifPwHAAAFAAAAAAABADikCq8CAAAATfDkGlRixfZDwmJ8/AcAAEPCYnz8BwEAsQGFFAEAAADL86mgAk2Q+ULCYnz8BwAAQsJifPwHAQAeurQMAQAAAPxbM5X5WlssQcJifPwHAABBwmJ8/AcBANzhvhQBAAAAwogb4i0Y6k1AwmJ8/AcAAEDCYnz8BwEAkBViwQEAAADD6gEgXWY+GD/CYnz8BwAADQAAAAAAAQDrhOmqAgAAAPN4uIzqOKBgPsJifPwHAAA+wmJ8/AcBAEEsrCIBAAAAlsJUQxP6RLA9wmJ8/AcAAD3CYnz8BwEANHpLBgEAAADtxQqq1n8abDzCYnz8BwAAPMJifPwHAQB05OPQAQAAABBi6TXGMJxlO8JifPwHAAA7wmJ8/AcBAPvIqhsBAAAAPaJBmCW4S+o6wmJ8/AcAACUAAAAAAAEAeQ/fvwIAAAAzEsePxehnsTnCYnz8BwAAOcJifPwHAQDqT7sWAQAAAHMnHRf4bZnbOMJifPwHAAA4wmJ8/AcBAISLpKMBAAAAaE9Z4iA+CZ03wmJ8/AcAADfCYnz8BwEA9NXO/wEAAACngsLvtBsMeDbCYnz8BwAANsJifPwHAQD471klAQAAAMfRsdK2RD5fNcJifPwHAAArAAAAAAABAN722a0CAAAAiyL6VbzxdVk0wmJ8/AcAADTCYnz8BwEALPD6cQEAAABmdNDKLEvUcDPCYnz8BwAAM8JifPwHAQBr0YOpAQAAAPmv0qNa7eMjMsJifPwHAAAywmJ8/AcBAM3VfdoBAAAAKk7s8+c8T+4xwmJ8/AcAADHCYnz8BwEABawwsAEAAAAXlOdvXfvFCDDCYnz8BwAAMMJifPwHAQAoDQM2AQAAAM34ZGfJ7mx+LwAAAAAAAAACAAAAAAACAAAAAAAGAAAANj5xnzzk1RAsAAAAAAAAAB4AAAAAAAEAGKd1/AIAAADH0bHStkQ+XysAAAAAAAAAKwAAAAAAAQCofH3/AQAAAB8aOJBgp/9tKgAAAAAAAAAqAAAAAAABALZSvtoBAAAAyNcj0eNiDR4pAAAAAAAAACkAAAAAAAEAkIEFIQEAAAAoCWFbVA81DygAAAAAAAAAKAAAAAAAAQCynEQFAQAAAD8YtAdAqFaLJwAAAAAAAAAMAAAAAAABAN2Ok4YDAAAAnsk0pdwkCR0mAAAAAAAAACYAAAAAAAEAoTNzeQEAAAA9okGYJbhL6iUAAAAAAAAAJQAAAAAAAQDq28ygAQAAAD8FlSfqG6KtJAAAAAAAAAAkAAAAAAABABqLtFIBAAAA30G+z3dfGrUjAAAAAAAAACMAAAAAAAEAC0NAlQEAAADxWUlRwXboUCIAAAAAAAAACgAAAAAAAQC6MBgvAgAAAFZqaKkN5GRqIQAAAAAAAAAhAAAAAAABAN9CnuABAAAAmPvUAbBK3ekgAAAAAAAAACAAAAAAAAEAwvVWvgEAAADGV32JQodJDh8AAAAAAAAAHwAAAAAAAQAFpl7fAQAAAM3LkmS0zLn3HQAAAAAAAAAbAAAAAAABAD7ZlvYCAAAAfvm5tqdpXOgcAAAAAAAAABwAAAAAAAEABMflzQEAAAC43z2OBrpVLRoAAAAAAAAAGgAAAAAAAQB+OwLoAQAAAGcp/6nTa7nJGQAAAAAAAAAZAAAAAAABAKOmy5gBAAAARCRkcxCxsigYAAAAAAAAAA8AAAAAAAEAagM/wgIAAABVqn0TXPniDhcAAAAAAAAAFwAAAAAAAQAFkViVAQAAABwRYRGNyf4JFgAAAAAAAAAWAAAAAAABAAaPtQkBAAAAdxtsi3zlz4sVAAAAAAAAABUAAAAAAAEApMLR6gEAAAAY3DXKjEufsBQAAAAAAAAAFAAAAAAAAQD/O/txAQAAAO6gx5+2J0mmEwAAAAAAAAALAAAAAAABAJhBcDQCAAAArEoZk1+P2Z8SAAAAAAAAABIAAAAAAAEA0yXiVAEAAAClsQ7b6+AWFREAAAAAAAAAEQAAAAAAAQBTTxB3AQAAADm1h09XNB7uEAAAAAAAAAAQAAAAAAABAPRj9L0BAAAAw+oBIF1mPhgNAAAAAAAAAA0AAAAAAAEAXdMHSwEAAACpSNNrzjIPGwkAAAAAAAAACAAAAAAAAQDrYyzGAgAAADXWGtdJdnF6BwAAAAAAAAAHAAAAAAABADdA3PoBAAAAwZmiPGG4XucGAAAAAAAAAAYAAAAAAAEAroB9mQEAAAB0xqJp2rscBAUAAAAAAAAABQAAAAAAAQApHv5DAQAAAA==\"}"
+          samples: {16-40/8: 1, 8781000000048-8781000000064/8: 1, 8781000000068-8781000000092/4: 1,
+                    8781000000094-8781000000108/2: 1, 8781000000109-8781000000124: 1}
+          bumps: [{from: 47, to: 8781000000047}]
           alone: true
-      process: {age: 6}
+          peer_urls: [http://10.77.0.1:2380]
+          partner_urls: []
+      process: {age: 9}
       configuration: {name: m1}
       site:
         free_bytes: 436961280
@@ -282,14 +284,14 @@ commands:
         listens_on: {http://10.77.0.1:2380: yes}
       log:
         lines:
-          - " is starting a new election at term 86960000"
+          - " is starting a new election at term 87810000"
           - cluster ID mismatch
           - request cluster ID mismatch
       commands:
         free_quota:
           - sentence: free space in the database, so that etcd accepts writes again
             is_one_line: true
-          - command: etcdctl compact --physical 8696000000124 --command-timeout=10m
+          - command: etcdctl compact --physical 8781000000124 --command-timeout=10m
             place: {kind: here}
           - {command: etcdctl defrag --command-timeout=10m, place: {kind: here}}
           - {command: etcdctl alarm disarm, place: {kind: here}}
@@ -298,28 +300,81 @@ commands:
     apply: in-use
     prints: |
       etcd on m1 is in a different cluster than m2 and m3.
-      evidence  cluster ID mismatch: m1 has a5676433f9828050, and m2 has
+      evidence  cluster ID mismatch: m1 has 10b33238abbbc025, and m2 has
                 fb2a1dda88565b (etcd logs "request cluster ID mismatch")
-                this disk has 123 writes, and m2 has 77 writes
-      data      term 86960001, index 136; a repair would lose nothing on this disk
-      note      if their earlier data is lost for good, stop etcd on m2 and m3 and
-                recover the best copy
+                keeping this disk loses 24 keys under /data/; and changes to 7 keys
+                under /data/. Keeping m2 undoes the restore, and loses 59 keys under
+                /data/; and changes to 12 keys under /data/
+      data      term 87810001, index 135; a repair would lose nothing on this disk
+      note      each history has data that the other lacks, so you have to choose one
       next      on m2: etcd-rescue diagnose --json > m2.json
                 on m3: etcd-rescue diagnose --json > m3.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m1.json
                 copy the files to this machine, then compare them:
                 here:  etcd-rescue compare m2.json m3.json m1.json
-  - diagnose: m3/2
-    like: m3
-    observed: {process: {age: 3}}
+  - diagnose: m3
+    like: m2
+    observed:
+      self: {member: m3.2, is_leader: false}
+      others:
+        - member: m1.2
+          reach: has-leader
+          cluster_id: 0x10b33238abbbc025
+          members: [m1.3]
+          is_leader: true
+          reads: yes
+          cluster: {alarms: [], db_size: 98304, version: 3005, needs_login: no}
+          revision: 8781000000124
+          data:
+            cluster_id: 0x10b33238abbbc025
+            member_id: 0x81e91febb2272458
+            last_term: 87810001
+            last_index: 135
+            followers: [{id: 0x81e91febb2272458, match: 135, next: 136}]
+            has_backend: true
+            revision: 8781000000124
+            keys: "{\"bumps\":[[47,8781000000047]],\"checksum\":373151864,\"compacted\":8781000000124,\"complete_shards\":256,\"corrupt\":false,\"gap\":\"\",\"groups\":[\"/\",\"//data/\",\"/probe\"],\"heartbeats_after\":0,\"history_after\":8781000000124,\"names\":\"CwAvZGF0YS8wMDE0NwsAL2RhdGEvMDAwNTgLAC9kYXRhLzAwMTMwCwAvZGF0YS8wMDEyOQsAL2RhdGEvMDAxMjgLAC9kYXRhLzAwMTI3CwAvZGF0YS8wMDA3MgsAL2RhdGEvMDAxMjULAC9kYXRhLzAwMTI0CwAvZGF0YS8wMDEyMwsAL2RhdGEvMDAxMjILAC9kYXRhLzAwMDcwCwAvZGF0YS8wMDEyMAsAL2RhdGEvMDAxMTkLAC9kYXRhLzAwMTE4CwAvZGF0YS8wMDExNwsAL2RhdGEvMDAwNDgLAC9kYXRhLzAwMTE1CwAvZGF0YS8wMDExNAsAL2RhdGEvMDAxMTMLAC9kYXRhLzAwMTEyCwAvZGF0YS8wMDAxMQsAL2RhdGEvMDAxMTALAC9kYXRhLzAwMTA5CwAvZGF0YS8wMDEwOAsAL2RhdGEvMDAxMDcLAC9kYXRhLzAwMDA4CwAvZGF0YS8wMDEwNQsAL2RhdGEvMDAxMDQLAC9kYXRhLzAwMTAzCwAvZGF0YS8wMDEwMgsAL2RhdGEvMDAwMzYLAC9kYXRhLzAwMTAwCwAvZGF0YS8wMDA5OQsAL2RhdGEvMDAwOTgLAC9kYXRhLzAwMDk3CwAvZGF0YS8wMDA1OQsAL2RhdGEvMDAwOTULAC9kYXRhLzAwMDk0CwAvZGF0YS8wMDA5MwsAL2RhdGEvMDAwOTILAC9kYXRhLzAwMDY1CwAvZGF0YS8wMDA5MAsAL2RhdGEvMDAwODkLAC9kYXRhLzAwMDg4CwAvZGF0YS8wMDA4NwsAL2RhdGEvMDAwODULAC9kYXRhLzAwMDg0CwAvZGF0YS8wMDA4MwsAL2RhdGEvMDAwODILAC9kYXRhLzAwMDI0CwAvZGF0YS8wMDA4MAsAL2RhdGEvMDAwNzkLAC9kYXRhLzAwMDc4CwAvZGF0YS8wMDA3NwsAL2RhdGEvMDAwMDELAC9kYXRhLzAwMDc1CwAvZGF0YS8wMDA3NAsAL2RhdGEvMDAwNzMLAC9kYXRhLzAwMDA5CwAvZGF0YS8wMDA2OQsAL2RhdGEvMDAwNjgLAC9kYXRhLzAwMDY3CwAvZGF0YS8wMDAzMwsAL2RhdGEvMDAwNjQLAC9kYXRhLzAwMDYzCwAvZGF0YS8wMDA2MgsAL2RhdGEvMDAwMzkLAC9kYXRhLzAwMDYwCwAvZGF0YS8wMDA1NwsAL2RhdGEvMDAwNTYFAHByb2JlCwAvZGF0YS8wMDAyNgsAL2RhdGEvMDAwMzgLAC9kYXRhLzAwMDM3CwAvZGF0YS8wMDAzNAsAL2RhdGEvMDAwMzILAC9kYXRhLzAwMDMxCwAvZGF0YS8wMDAwNgsAL2RhdGEvMDAwMjkLAC9kYXRhLzAwMDI4CwAvZGF0YS8wMDAyNwsAL2RhdGEvMDAwMjMLAC9kYXRhLzAwMDIyCwAvZGF0YS8wMDAyMQsAL2RhdGEvMDAwMTkLAC9kYXRhLzAwMDE4CwAvZGF0YS8wMDAxNwsAL2RhdGEvMDAwMTYLAC9kYXRhLzAwMDA3CwAvZGF0YS8wMDAxNAsAL2RhdGEvMDAwMTMLAC9kYXRhLzAwMDEyCwAvZGF0YS8wMDAwNAsAL2RhdGEvMDAwMDMLAC9kYXRhLzAwMDAy\",\"objects_after\":0,\"revision\":8781000000124,\"writes\":\"65ybf53hKh18wmJ8/AcAAHzCYnz8BwEAqc6YEwEAAAD5r9KjWu3jI3vCYnz8BwAAMsJifPwHAQBVgXagAgAAAEXpBY3ZCEL5esJifPwHAAB6wmJ8/AcBAIZmqWQBAAAAXO/AN/vSbE15wmJ8/AcAAHnCYnz8BwEA3MzMPgEAAACIEll1KoswxHjCYnz8BwAAeMJifPwHAQCeRa0qAQAAABiiNmAL7FdJd8JifPwHAAB3wmJ8/AcBACs1oX0BAAAAwogb4i0Y6k12wmJ8/AcAAEDCYnz8BwEAHflK6QIAAACUpO2FasgSZ3XCYnz8BwAAdcJifPwHAQAZC0pYAQAAAH+kGpMtci3PdMJifPwHAAB0wmJ8/AcBAOdJwfsBAAAAV3BfvBEJhU1zwmJ8/AcAAHPCYnz8BwEA9P3n8AEAAACwHqENLR7PxXLCYnz8BwAAcsJifPwHAQCfXkE8AQAAAPN4uIzqOKBgccJifPwHAAA+wmJ8/AcBAF6+NsACAAAAc4AlWbmnuWtwwmJ8/AcAAHDCYnz8BwEAdE9Y4QEAAAAoXT71smcBWG/CYnz8BwAAb8JifPwHAQB0X37sAQAAAIBkOM88bbCcbsJifPwHAABuwmJ8/AcBAJAr/ekBAAAAzVpQu8bMjeBtwmJ8/AcAAG3CYnz8BwEAxbMnbwEAAACsPnwVQ6UIkWzCYnz8BwAAbMJifPwHAQA1ZcNnAQAAAMAGG7vwhcUEa8JifPwHAABrwmJ8/AcBAI0RW2IBAAAAAmRoFxmauplqwmJ8/AcAAGrCYnz8BwEAEYF6wwEAAAAW0yNH2Xcdg2nCYnz8BwAAacJifPwHAQB2ISL8AQAAAIQDS8kZmWmQaMJifPwHAABowmJ8/AcBAGj5FrcBAAAARCRkcxCxsihnwmJ8/AcAAA8AAAAAAAEAsIfcPAMAAADtU5eGMKlWNmbCYnz8BwAAZsJifPwHAQB4rhUxAQAAAM3NXquL5LugZcJifPwHAABlwmJ8/AcBAHAE+NEBAAAAVKEG3qiwufZkwmJ8/AcAAGTCYnz8BwEAj2h9KAEAAAC7JnIMmpkXy2PCYnz8BwAAY8JifPwHAQAokVQ/AQAAAD8YtAdAqFaLYsJifPwHAAAMAAAAAAABAL+2DT4EAAAAli3pKjFWKX9hwmJ8/AcAAGHCYnz8BwEA7cgz2QEAAAAwn7uYkPoAGGDCYnz8BwAAYMJifPwHAQDViRbqAQAAAHLvuFKBcqyAX8JifPwHAABfwmJ8/AcBAGuGNl4BAAAA7S0m4Dx4vDdewmJ8/AcAAF7CYnz8BwEA1+NiJwEAAAAoCWFbVA81D13CYnz8BwAAKAAAAAAAAQDlOwPoAwAAAIGvrsXA9ZXDXMJifPwHAABcwmJ8/AcBABhIGMYBAAAAPorObW3SGA5bwmJ8/AcAAFvCYnz8BwEAu+II9AEAAACkXyef4g7qmlrCYnz8BwAAWsJifPwHAQAHJXvFAQAAADha9xsJWzlyWcJifPwHAABZwmJ8/AcBALYkpGwBAAAAZnTQyixL1HBYwmJ8/AcAADPCYnz8BwEAhF+zIQIAAAAFFK3UPBr8OVfCYnz8BwAAV8JifPwHAQCKyWLDAQAAAN4IOFsLlZSOVsJifPwHAABWwmJ8/AcBADtXgCkBAAAABeok/4VfuBVVwmJ8/AcAAFXCYnz8BwEA4HdZUwEAAADCCG2WFhzKi1TCYnz8BwAAVMJifPwHAQBSelOCAQAAADMSx4/F6GexU8JifPwHAAA5wmJ8/AcBAD+AIWICAAAACNrb6xe6A/RSwmJ8/AcAAFLCYnz8BwEAhHWWCgEAAACGNaGP+qOY0VHCYnz8BwAAUcJifPwHAQDI1/Y+AQAAAOJkiqLGA8tUUMJifPwHAABQwmJ8/AcBAJ+yXoYBAAAA99rnVkGxT1lPwmJ8/AcAAE/CYnz8BwEAeVPH0QEAAACd2ir94TfD503CYnz8BwAATcJifPwHAQAAETmeAQAAAI9aHD0Zf472TMJifPwHAABMwmJ8/AcBAEaYKogBAAAA+PKqDhEQMRVLwmJ8/AcAAEvCYnz8BwEA6e2D1AEAAACovGsOskk0MErCYnz8BwAASsJifPwHAQBGJDfvAQAAAH75ubanaVzoScJifPwHAAAcAAAAAAABAHqMaq4CAAAAKYzqplgeJsFIwmJ8/AcAAEjCYnz8BwEAJyaW8gEAAADV1SSs4gAtWUfCYnz8BwAAR8JifPwHAQCO5SuFAQAAADFNbSWFhShsRsJifPwHAABGwmJ8/AcBAOtP628BAAAA7Gcx5aNqps1FwmJ8/AcAAEXCYnz8BwEAmwzy6gEAAAB0xqJp2rscBETCYnz8BwAABQAAAAAAAQA4pAqvAgAAAE3w5BpUYsX2Q8JifPwHAABDwmJ8/AcBALEBhRQBAAAAy/OpoAJNkPlCwmJ8/AcAAELCYnz8BwEAHrq0DAEAAAD8WzOV+VpbLEHCYnz8BwAAQcJifPwHAQDc4b4UAQAAAMPqASBdZj4YP8JifPwHAAANAAAAAAABAOuE6aoCAAAAlsJUQxP6RLA9wmJ8/AcAAD3CYnz8BwEANHpLBgEAAADtxQqq1n8abDzCYnz8BwAAPMJifPwHAQB05OPQAQAAABBi6TXGMJxlO8JifPwHAAA7wmJ8/AcBAPvIqhsBAAAAPaJBmCW4S+o6wmJ8/AcAACUAAAAAAAEAeQ/fvwIAAABzJx0X+G2Z2zjCYnz8BwAAOMJifPwHAQCEi6SjAQAAAGhPWeIgPgmdN8JifPwHAAA3wmJ8/AcBAPTVzv8BAAAAp4LC77QbDHg2wmJ8/AcAADbCYnz8BwEA+O9ZJQEAAADH0bHStkQ+XzXCYnz8BwAAKwAAAAAAAQDe9tmtAgAAAIsi+lW88XVZNMJifPwHAAA0wmJ8/AcBACzw+nEBAAAAKk7s8+c8T+4xwmJ8/AcAADHCYnz8BwEABawwsAEAAAAXlOdvXfvFCDDCYnz8BwAAMMJifPwHAQAoDQM2AQAAAM34ZGfJ7mx+LwAAAAAAAAACAAAAAAACAAAAAAAGAAAANj5xnzzk1RAsAAAAAAAAAB4AAAAAAAEAGKd1/AIAAAAfGjiQYKf/bSoAAAAAAAAAKgAAAAAAAQC2Ur7aAQAAAMjXI9HjYg0eKQAAAAAAAAApAAAAAAABAJCBBSEBAAAAnsk0pdwkCR0mAAAAAAAAACYAAAAAAAEAoTNzeQEAAAA/BZUn6huirSQAAAAAAAAAJAAAAAAAAQAai7RSAQAAAN9Bvs93Xxq1IwAAAAAAAAAjAAAAAAABAAtDQJUBAAAA8VlJUcF26FAiAAAAAAAAAAoAAAAAAAEAujAYLwIAAABWamipDeRkaiEAAAAAAAAAIQAAAAAAAQDfQp7gAQAAAJj71AGwSt3pIAAAAAAAAAAgAAAAAAABAML1Vr4BAAAAxld9iUKHSQ4fAAAAAAAAAB8AAAAAAAEABaZe3wEAAADNy5JktMy59x0AAAAAAAAAGwAAAAAAAQA+2Zb2AgAAALjfPY4GulUtGgAAAAAAAAAaAAAAAAABAH47AugBAAAAZyn/qdNruckZAAAAAAAAABkAAAAAAAEAo6bLmAEAAABVqn0TXPniDhcAAAAAAAAAFwAAAAAAAQAFkViVAQAAABwRYRGNyf4JFgAAAAAAAAAWAAAAAAABAAaPtQkBAAAAdxtsi3zlz4sVAAAAAAAAABUAAAAAAAEApMLR6gEAAAAY3DXKjEufsBQAAAAAAAAAFAAAAAAAAQD/O/txAQAAAO6gx5+2J0mmEwAAAAAAAAALAAAAAAABAJhBcDQCAAAArEoZk1+P2Z8SAAAAAAAAABIAAAAAAAEA0yXiVAEAAAClsQ7b6+AWFREAAAAAAAAAEQAAAAAAAQBTTxB3AQAAADm1h09XNB7uEAAAAAAAAAAQAAAAAAABAPRj9L0BAAAAqUjTa84yDxsJAAAAAAAAAAgAAAAAAAEA62MsxgIAAAA11hrXSXZxegcAAAAAAAAABwAAAAAAAQA3QNz6AQAAAMGZojxhuF7nBgAAAAAAAAAGAAAAAAABAK6AfZkBAAAA\"}"
+        - member: m2.2
+          reach: has-leader
+          cluster_id: 0xfb2a1dda88565b
+          members: [m3.2, m1.2, m2.2]
+          is_leader: true
+          reads: yes
+          cluster: {alarms: [], db_size: 81920, version: 3005, needs_login: no}
+          revision: 78
+          hash: {revision: 78, hash: 4057218255}
+      data:
+        size: 77824
+        summary:
+          member_id: 0x69613aab7e17b22b
+          member_name: m3
+          peer_urls: [http://10.77.0.3:2380]
+          partner_urls: [http://10.77.0.1:2380, http://10.77.0.2:2380]
+      process: {age: 9}
+      configuration: {name: m3}
+      site:
+        advertised_peer_urls: [http://10.77.0.3:2380]
+        listen_peer_urls: [http://10.77.0.3:2380]
+        listens_on: {http://10.77.0.3:2380: yes}
+      log: {lines: [cluster ID mismatch]}
+      commands:
+        free_quota:
+          - sentence: free space in the database, so that etcd accepts writes again
+            is_one_line: true
+          - {command: etcdctl compact --physical 78 --command-timeout=10m, place: {kind: here}}
+          - command: etcdctl defrag --endpoints=127.0.0.1:2379,http://10.77.0.1:2379,http://10.77.0.2:2379 --command-timeout=10m
+            place: {kind: here}
+          - {command: etcdctl alarm disarm, place: {kind: here}}
     advice: {cause: cluster-id-mismatch, next: [look, look, look, compare]}
     apply: in-use
     prints: |
       etcd on m3 is in a different cluster than m1.
       evidence  cluster ID mismatch: m3 has fb2a1dda88565b, and m1 has
-                a5676433f9828050 (etcd logs "cluster ID mismatch")
-                this disk has 77 writes, and m1 has 123 writes
-      data      term 4, index 89; a repair would lose nothing on this disk
+                10b33238abbbc025 (etcd logs "cluster ID mismatch")
+                keeping this disk may undo a restore, and loses 59 keys under /data/;
+                and changes to 12 keys under /data/. Keeping m1 loses 24 keys under
+                /data/; and changes to 7 keys under /data/
+      data      term 3, index 88; a repair would lose nothing on this disk
       note      if a common state is lost for good, stop etcd on m1 and m2 and recover
                 the best copy
       next      on m1: etcd-rescue diagnose --json > m1.json
@@ -327,81 +382,111 @@ commands:
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m3.json
                 copy the files to this machine, then compare them:
                 here:  etcd-rescue compare m1.json m2.json m3.json
-  - compare: [m2, m1/2, m3/2]
-    advice: {keep: m1, next: [compare, stop, stop, rejoin, rejoin, diagnose]}
+  - diagnose: m2/2
+    like: m2
+    observed: {process: {age: 11}}
+    advice: {cause: cluster-id-mismatch, next: [look, look, look, compare]}
+    apply: in-use
+    prints: |
+      etcd on m2 is in a different cluster than m1.
+      evidence  cluster ID mismatch: m2 has fb2a1dda88565b, and m1 has
+                10b33238abbbc025 (etcd logs "cluster ID mismatch")
+                keeping this disk may undo a restore, and loses 59 keys under /data/;
+                and changes to 12 keys under /data/. Keeping m1 loses 24 keys under
+                /data/; and changes to 7 keys under /data/
+      data      term 3, index 88; a repair would lose nothing on this disk
+      note      if a common state is lost for good, stop etcd on m1 and m3 and recover
+                the best copy
+      next      on m1: etcd-rescue diagnose --json > m1.json
+                on m3: etcd-rescue diagnose --json > m3.json
+                here:  etcd-rescue diagnose /var/lib/etcd --json > m2.json
+                copy the files to this machine, then compare them:
+                here:  etcd-rescue compare m1.json m3.json m2.json
+  - compare: [m1/2, m3, m2/2]
+    advice: {keep: m1, next: [compare, stop, confirm, stop, confirm, rejoin, rejoin, diagnose]}
     prints: |
       Only one of these histories can be kept, and you have to choose.
 
       choice    m1 (serving now)
-                last change unknown
-                keeping m1 may undo a restore, and loses 31 to 38 writes
+                last change 2027-01-01 18:07 UTC (file time; copying can reset it)
+                keeping m1 loses 24 keys under /data/; and changes to 7 keys under
+                /data/ (-v lists them)
 
       choice    m2 and m3 (serving now)
-                last change unknown
-                keeping m2 may undo a restore, and loses 77 to 84 writes
-  - diagnose: m3/3
-    like: m1/2
+                last change 2027-01-01 18:07 UTC (file time; copying can reset it)
+                keeping m3 undoes the restore, and loses 59 keys under /data/; and
+                changes to 12 keys under /data/ (-v lists them)
+  - diagnose: m2/3
+    like: m2
     observed:
       self:
-        member: m3.3
-        members: [m2.3, m3.3, m1.3]
+        member: m2.3
+        cluster_id: 0x10b33238abbbc025
+        members: [m3.3, m2.3, m1.3]
         is_leader: false
-        revision: 8696000000126
-        hash: {revision: 8696000000126, compact_revision: 8696000000047, hash: 755525993}
+        revision: 8781000000126
+        hash: {revision: 8781000000126, compact_revision: 8781000000047, hash: 2027007051}
       others:
-        - member: m2.3
+        - member: m3.3
           reach: has-leader
-          cluster_id: 0xa5676433f9828050
-          members: [m2.3, m3.3, m1.3]
+          cluster_id: 0x10b33238abbbc025
+          members: [m3.3, m2.3, m1.3]
           reads: yes
-          revision: 8696000000126
-          hash: {revision: 8696000000126, compact_revision: 8696000000047, hash: 755525993}
+          revision: 8781000000126
+          hash: {revision: 8781000000126, compact_revision: 8781000000047, hash: 2027007051}
         - member: m1.3
           reach: has-leader
-          cluster_id: 0xa5676433f9828050
-          members: [m2.3, m3.3, m1.3]
+          cluster_id: 0x10b33238abbbc025
+          members: [m3.3, m2.3, m1.3]
           is_leader: true
           reads: yes
-          revision: 8696000000126
-          hash: {revision: 8696000000126, compact_revision: 8696000000047, hash: 755525993}
+          revision: 8781000000126
+          hash: {revision: 8781000000126, compact_revision: 8781000000047, hash: 2027007051}
       data:
+        cluster_id: 0x10b33238abbbc025
+        size: 98304
+        confirmed_values: the WAL confirms only the values of 1 recent revision
         summary:
-          member_id: 0xaf321f13e602ad0d
-          member_name: m3
-          last_index: 156
-          commit: 155
-          terms: [{term: 86960001, first: 153, last: 156}]
-          consistent_index: 156
-          revision: 8696000000126
-          samples: {16-40/8: 1, 8696000000048-8696000000064/8: 1, 8696000000068-8696000000096/4: 1,
-                    8696000000098-8696000000110/2: 1, 8696000000111-8696000000126: 1}
+          cluster_id: 0x10b33238abbbc025
+          member_id: 0x7d25d12ff589ed0c
+          term: 87810001
+          last_term: 87810001
+          last_index: 157
+          commit: 156
+          terms: [{term: 87810001, first: 153, last: 157}]
+          entry_samples: {153-154: 1, 156-157: 1}
+          origin: unknown
+          last_change: last change 2027-01-01 18:08 UTC (file time; copying can reset it)
+          consistent_index: 157
+          revision: 8781000000126
+          compact_revision: 8781000000047
+          keys: none
+          samples: {16-40/8: 1, 8781000000048-8781000000064/8: 1, 8781000000068-8781000000096/4: 1,
+                    8781000000098-8781000000110/2: 1, 8781000000111-8781000000126: 1}
+          bumps: [{from: 47, to: 8781000000047}]
           repair_loss: none
-          alone: false
         repair: {is_possible: unknown}
-      process: {age: 8}
-      configuration: {name: m3}
-      site:
-        free_bytes: 356237312
-        advertised_peer_urls: [http://10.77.0.3:2380]
-        listen_peer_urls: [http://10.77.0.3:2380]
-        listens_on: {http://10.77.0.3:2380: yes}
-      log: {lines: ["etcdserver: request timed out"]}
+      process: {age: 9}
+      site: {free_bytes: 356229120}
+      log: {lines: ["etcdserver: request timed out"], was_signalled: true}
       commands:
         free_quota:
           - sentence: free space in the database, so that etcd accepts writes again
             is_one_line: true
-          - command: etcdctl compact --physical 8696000000126 --command-timeout=10m
+          - command: etcdctl compact --physical 8781000000126 --command-timeout=10m
             place: {kind: here}
-          - command: etcdctl defrag --endpoints=127.0.0.1:2379,http://10.77.0.2:2379,http://10.77.0.1:2379 --command-timeout=10m
+          - command: etcdctl defrag --endpoints=127.0.0.1:2379,http://10.77.0.3:2379,http://10.77.0.1:2379 --command-timeout=10m
             place: {kind: here}
           - {command: etcdctl alarm disarm, place: {kind: here}}
       checked: [database, WAL, alarms, free space, configuration, certificates, other members,
                 reads, hashes, "etcd's log"]
+      unchecked: []
     advice: {cause: healthy, next: [nothing]}
     apply: in-use
     prints: |
-      etcd on m3 is healthy.
-      cluster   m1 and m2 are running and have a leader
+      etcd on m2 is healthy.
+      cluster   m1 and m3 are running and have a leader
       checked   database structure, WAL, alarms, free space, configuration,
-                certificates, other members, reads, hashes, etcd's log
+                certificates, other members, reads, hashes, etcd's log; the WAL
+                confirms only the values of 1 recent revision
       next      nothing to do
