@@ -318,4 +318,10 @@ std::vector<Diagnosis> Diagnose(const Findings& findings) {
   return out;
 }
 
+bool HasSeenDamage(const Findings& findings) {
+  // A recovery reads the WAL again, and etcd may have filled the apparent hole by then.
+  return findings.recovery.method != Recovery::Method::kNone ||
+         compat::Contains(Diagnose(findings), Severity::kDamage, &Diagnosis::severity);
+}
+
 }  // namespace rescue::etcd

@@ -25,6 +25,10 @@ struct Diagnosis {
 // state. Empty for a healthy survivor with nothing special about it.
 std::vector<Diagnosis> Diagnose(const Findings& findings);
 
+// Whether the inspection saw damage, even if it has recovered from it. Beside a running etcd, that
+// may have been a write in progress, so such findings count only if no file changed meanwhile.
+bool HasSeenDamage(const Findings& findings);
+
 // Where the places that name members disagree: one line each, empty when all say the same. Places:
 // the raft configuration and the v2 store in the newest usable .snap, the log, bucket members.
 std::vector<std::string> MembershipDifferences(const Findings& findings);

@@ -1,6 +1,7 @@
 // Real survivors with pages that never reached the disk. tests/suites/lives/torn.py has real etcd judge more of them.
 #include "rescue/etcd/inspect/recovery.h"
 
+#include <atomic>
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/generators/catch_generators.hpp>
 #include <catch2/generators/catch_generators_range.hpp>
@@ -8,6 +9,7 @@
 #include "rescue/common/edit/overlay.h"
 #include "rescue/etcd/bolt/meta.h"
 #include "rescue/etcd/bolt/page.h"
+#include "rescue/etcd/inspect/diagnosis.h"
 #include "rescue/etcd/mvcc/history_testing.h"
 #include "rescue/etcd/plan/plan.h"
 #include "tests/support/fixtures.h"
@@ -208,6 +210,60 @@ TEST_CASE("AWalThatOnlySeemedBehindARunningEtcdNeedsNoRecovery") {
   REQUIRE(recovered);
   CHECK(inspections == 1);
   CHECK(recovered->amends.empty());
+}
+
+// Shows an earlier state of the files until `opens` files have been opened.
+class ChangingFiles final : public FileView {
+ public:
+  ChangingFiles(const FileView& before, const FileView& after, int opens)
+      : before_(before), after_(after), opens_(opens) {}
+
+  Result<std::unique_ptr<ReadableFile>> Open(std::string_view path) const override {
+    return (opens_-- > 0 ? before_ : after_).Open(path);
+  }
+  Result<FileStatus> Stat(std::string_view path) const override { return after_.Stat(path); }
+  Result<std::vector<DirectoryEntry>> List(std::string_view path) const override {
+    return after_.List(path);
+  }
+  bool has_changed() const { return opens_ < 0; }
+
+ private:
+  const FileView& before_;
+  const FileView& after_;
+  mutable std::atomic<int> opens_;
+};
+
+// A reader that is overtaken by etcd sees the previous commit, and zeros followed by newer entries.
+std::unique_ptr<FileView> WhileEtcdWrites(const FileView& data, const raftlog::Log& log) {
+  const auto file = data.Open(kBackendPath).value();
+  const edit::Edit older = *bolt::PlanOlderState(*file, std::string(kBackendPath)).value();
+  const Backend backend =
+      ReadBackend(*edit::MakeOverlay(data, {older}).value(), kBackendPath).value();
+  const raftlog::EntryRef* const next = log.Find(backend.consistent_index + 1);
+  REQUIRE(next != nullptr);
+  const edit::WriteRange hole{log.segments.at(next->segment).path, next->record_offset, Bytes(16)};
+  return edit::MakeOverlay(data, {older, hole}).value();
+}
+
+TEST_CASE("DamageThatEtcdCompletesDuringTheInspectionCountsAsSeen") {
+  const TwoCommits member("3614-snap");
+  const Findings intact = Inspect(*member.files).value();
+  REQUIRE_FALSE(HasSeenDamage(intact));
+  const auto before = WhileEtcdWrites(*member.files, *intact.log);
+
+  int only_in_recovery = 0;
+  for (int opens = 1;; opens += 7) {
+    CAPTURE(opens);
+    const ChangingFiles data(*before, *member.files, opens);
+    const auto findings = Inspect(data);
+    if (!data.has_changed()) break;
+    if (!findings || findings->recovery.cause.empty()) continue;
+    CHECK(HasSeenDamage(*findings));
+    if (!compat::Contains(Diagnose(*findings), Severity::kDamage, &Diagnosis::severity)) {
+      ++only_in_recovery;
+    }
+  }
+  CHECK(only_in_recovery > 0);
 }
 
 }  // namespace

@@ -85,14 +85,9 @@ class DeferredEnds final : public session::Observer {
 };
 
 bool SeemsWhole(const session::Outcome& outcome) {
-  if (!outcome.findings) return false;
-  // A recovery reads the WAL again, and etcd may have filled the apparent hole by then.
-  if (outcome.findings->recovery.method != etcd::Recovery::Method::kNone) return false;
+  if (!outcome.findings || etcd::HasSeenDamage(*outcome.findings)) return false;
   const auto& log = outcome.findings->log;
-  return (!log || log->end.kind == raftlog::LogEndKind::kClean) &&
-         std::ranges::none_of(etcd::Diagnose(*outcome.findings), [](const auto& diagnosis) {
-           return diagnosis.severity == etcd::Severity::kDamage;
-         });
+  return !log || log->end.kind == raftlog::LogEndKind::kClean;
 }
 
 Status GiveToEtcd(const std::string& directory, const Attributes& attributes) {

@@ -21,9 +21,7 @@ constexpr std::chrono::milliseconds kBeforeSecondOpinion{250};
 constexpr unsigned kEtcd35 = 3005;
 
 bool ShowsDamage(const etcd::Findings& findings) {
-  if (findings.recovery.method != etcd::Recovery::Method::kNone) return true;
-  return compat::Contains(etcd::Diagnose(findings), etcd::Severity::kDamage,
-                          &etcd::Diagnosis::severity) ||
+  return etcd::HasSeenDamage(findings) ||
          !etcd::Replay(findings, etcd::RuleFor(findings), findings.CommitIndex());
 }
 
