@@ -169,6 +169,17 @@ TEST_CASE("ABufferedLogMayEndBeforeTheFatalLine") {
   CHECK(ParseEtcdLog({text}, context).log.last_fatal.empty());
 }
 
+TEST_CASE("ABufferedLogMayEndInsideTheFatalLine") {
+  const std::string run =
+      kStart + R"({"ts":1767323045.6,"msg":"became follower"})" + "\n" + kFatal + "\n";
+  const LogContext context = {.format = node::LogFormat::kBuffered, .now = 1'767'323'050};
+  for (std::size_t size = run.find(kFatal); size <= run.size(); ++size) {
+    CAPTURE(size);
+    CHECK(ParseEtcdLog({run + run.substr(0, size)}, context).log.last_fatal ==
+          "discovery failed: bind: no");
+  }
+}
+
 TEST_CASE("OnlyARecentSlowSyncCounts") {
   const auto seconds = [](std::string_view took, std::int64_t now) {
     const std::string line =

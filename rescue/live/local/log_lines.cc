@@ -272,7 +272,10 @@ EtcdLog ParseEtcdLog(const std::vector<std::string>& texts, const LogContext& co
   LoggedRun* run = &runs.back();
   const bool may_lag = context.format == node::LogFormat::kBuffered && !run->was_signalled &&
                        run->last_time > context.now - kBufferSeconds;
-  const bool is_unfinished = !run->has_fatal_line() && (context.is_starting || may_lag);
+  const bool is_fatal_line_cut = may_lag && !texts.back().ends_with('\n') &&
+                                 run->result.log.last_fatal == Summarize(run->last_line);
+  const bool is_unfinished =
+      is_fatal_line_cut || (!run->has_fatal_line() && (context.is_starting || may_lag));
   const bool takes_previous = is_unfinished && runs.size() > 1 && run[-1].has_failed();
   if (takes_previous) --run;
   causes::Log& log = run->result.log;
