@@ -193,7 +193,8 @@ NodeKind K3sFamily() {
                   Here("cat {usual_home}/server/token"),
                   There(Sentence("in {usual_settings}, set `token` to the token printed "
                                  "above and `server` to https://{here}:6443 (and take --server and "
-                                 "--cluster-init out of the unit)")),
+                                 "--cluster-init out of the unit, then run "
+                                 "systemctl daemon-reload)")),
                   There("systemctl start {usual_unit}")},
        // It promotes and evicts learners, and checks the member's name at each start (pkg/etcd/etcd.go).
        .manager = {.name = "K3s", .continues_with_others = true},
@@ -247,7 +248,8 @@ NodeKind Rke2Family() {
                   Here("cat {usual_home}/server/token"),
                   There(Sentence("in {usual_settings}, set `token` to the token "
                                  "printed above and `server` to https://{here}:9345 (and take "
-                                 "--server and --cluster-init out of the unit)")),
+                                 "--server and --cluster-init out of the unit, then run "
+                                 "systemctl daemon-reload)")),
                   There("systemctl start {usual_unit}")},
        .manager = {.name = "RKE2", .continues_with_others = true},
        .etcdctl = {.exec = "{usual_home}/bin/crictl -c "

@@ -89,7 +89,7 @@ commands:
           - command: cat /var/lib/rancher/k3s/server/token
             place: {kind: other, name: on a healthy member}
             action: replace-member
-          - sentence: in /etc/rancher/k3s/config.yaml, set `token` to the token printed above and `server` to https://HEALTHY-MEMBER:6443 (and take --server and --cluster-init out of the unit)
+          - sentence: in /etc/rancher/k3s/config.yaml, set `token` to the token printed above and `server` to https://HEALTHY-MEMBER:6443 (and take --server and --cluster-init out of the unit, then run systemctl daemon-reload)
             place: {kind: here}
             action: replace-member
           - {command: systemctl start k3s, place: {kind: here}, action: replace-member}
