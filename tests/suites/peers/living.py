@@ -82,6 +82,30 @@ def members_missing(bench, version):
     return "both name next"
 
 
+def members_unknown(bench, version):
+    """The backup lists no other member, and the manifest is outdated, so diagnose states no former size."""
+    cluster = people.three_nodes(bench, version, people.KUBEADM_NODE, is_aged=False)
+    survivor = cluster.leader
+    for node in cluster.members:
+        node.kubelet = lambda: None
+        node.kill()
+    survivor.type("etcd-rescue apply --yes " + cluster.data)
+    survivor.start()
+    survivor.etcd.wait_ready(60)
+    with open(survivor.path("/root/backup.db"), "wb") as backup:
+        backup.write(survivor.client.snapshot())
+    survivor.kill()
+    shutil.rmtree(survivor.path(cluster.data))
+    shutil.rmtree(survivor.path(cluster.data + ".etcd-rescue"))
+    report = survivor.type("etcd-rescue apply --yes --json --from /root/backup.db " + cluster.data)
+    check('"only_member": false' in report and '"removed_members": []' in report, "the members are known: " + report)
+    survivor.start()
+    survivor.etcd.wait_ready(60)
+    said = survivor.type("etcd-rescue diagnose " + cluster.data)
+    check("is the only member" in said and "of 3" not in said, said)
+    return "no size is stated"
+
+
 def emptied(bench, version):
     """One member has lost its data while the two others serve. Only its manifest still lists them."""
     cluster = people.three_nodes(bench, version, people.KUBEADM_NODE)
@@ -153,6 +177,6 @@ def asks_nobody(bench):
 def groups():
     return [{"%s-%s" % (name, version): functools.partial(case, version=version) for version in versions.all_versions()}
             for name, case in (("alive-rolled-back", rolled_back), ("alive-two-hang", two_hang), ("alive-meanwhile", back_meanwhile),
-                               ("alive-members-missing", members_missing),
+                               ("alive-members-missing", members_missing), ("alive-members-unknown", members_unknown),
                                ("alive-emptied", emptied), ("alive-host-names", host_names))] + [
                 {"asks-nobody": asks_nobody}]
