@@ -9,6 +9,8 @@ import time
 from servers import serving
 
 SLOW = 0.05
+# The program gives up within 30 seconds on a store that has never served it.
+MAX_FIRST_FAULTS = 5
 
 
 @contextlib.contextmanager
@@ -23,6 +25,8 @@ def between(port, seed, good=False):
 
         def do_GET(self):  # pylint: disable=invalid-name
             what = chance.choice(kinds) if chance.random() < share else ""
+            if "" not in happened and sum(happened.values()) >= MAX_FIRST_FAULTS:
+                what = ""
             # Who is refused logs in again, and then the token is good.
             if self.path in refused and what == "token":
                 what = ""
