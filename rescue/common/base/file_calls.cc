@@ -1,6 +1,7 @@
 #include "rescue/common/base/file_calls.h"
 
 #include <fcntl.h>
+#include <linux/capability.h>
 #include <linux/magic.h>
 #include <sys/stat.h>
 #include <sys/utsname.h>
@@ -9,6 +10,7 @@
 
 #include <cstdio>
 #include <cstring>
+#include <fstream>
 
 #include "rescue/common/base/holders.h"
 #include "rescue/common/base/text_encoding.h"
@@ -21,6 +23,26 @@ bool IsRootOfMachine(std::uint32_t uid) {
   if (uid != 0) return false;
   const auto mapping = WordsOf(host::FirstLine("/proc/self/uid_map"));
   return mapping.size() < 2 || (mapping[0] == "0" && mapping[1] == "0");
+}
+
+// Returns the number after `prefix` in one of the kernel's files, or 0 if no line has the prefix.
+std::uint64_t ReadNumber(const std::filesystem::path& path, std::string_view prefix, int base) {
+  std::ifstream file(path);
+  for (std::string line; std::getline(file, line);) {
+    if (line.starts_with(prefix)) return std::strtoull(&line[prefix.size()], nullptr, base);
+  }
+  return 0;
+}
+
+// If ext4's reserve belongs to another user, root needs a capability that containers lack.
+bool MayRootUseReserve(int fd) {
+  if ((ReadNumber("/proc/self/status", "CapEff:", 16) & CAP_TO_MASK(CAP_SYS_RESOURCE)) != 0) {
+    return true;
+  }
+  struct stat status{};
+  if (::fstat(fd, &status) != 0) return false;
+  const auto device = host::SysFolderOf(status.st_dev).filename();
+  return ReadNumber("/proc/fs/ext4" / device / "options", "resuid=", 10) == 0;
 }
 
 }  // namespace
@@ -75,15 +97,17 @@ Result<DiskSpace> MeasureSpace(int fd, std::uint32_t uid) {
   struct statfs status{};
   if (::fstatfs(fd, &status) != 0) return FailErrno("get", "the free space", errno);
   std::uint64_t blocks = status.f_bavail;
-  // Root may use ext4's reserve, except for what the kernel keeps for itself: 2 % of the device,
-  // which is somewhat larger than f_blocks, and at most 4096 blocks.
-  if (status.f_type == EXT4_SUPER_MAGIC && IsRootOfMachine(uid)) {
+  std::uint64_t with_reserve = blocks;
+  if (status.f_type == EXT4_SUPER_MAGIC) {
+    // The kernel keeps some blocks for itself: 2 % of the device, which is somewhat larger than
+    // f_blocks, and at most 4096 blocks.
     const auto of_kernel = std::min<std::uint64_t>({status.f_blocks / 32, 4096, status.f_bfree});
-    blocks = std::max(blocks, status.f_bfree - of_kernel);
+    with_reserve = std::max(blocks, status.f_bfree - of_kernel);
+    if (IsRootOfMachine(uid) && MayRootUseReserve(fd)) blocks = with_reserve;
   }
   const auto block_bytes = static_cast<std::uint64_t>(status.f_frsize);
   return DiskSpace{blocks * block_bytes, status.f_blocks * block_bytes,
-                   status.f_files == 0 ? UINT64_MAX : status.f_ffree};
+                   status.f_files == 0 ? UINT64_MAX : status.f_ffree, with_reserve * block_bytes};
 }
 
 }  // namespace rescue

@@ -81,7 +81,7 @@ Result<bool> FreeSpace::MakeRoom(disk::Volume& volume, const datadir::Target& ta
                   Shortfall(kNeededInodes, for_root.free_inodes)};
   // Another user gets nothing until root's reserve is complete again.
   if (shortage->free == 0 && datadir::EtcdUidOf(target) != 0) {
-    missing.bytes += Shortfall(volume.ReadRootReserve(), for_root.free);
+    missing.bytes += Shortfall(volume.ReadRootReserve(), for_root.free_with_reserve);
   }
   const std::uint64_t missing_for_plan = Shortfall(wanted.for_plan, for_root.free);
   // If the operator has to free space for etcd anyway, only the repair is worth a deletion.

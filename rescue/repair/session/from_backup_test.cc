@@ -408,7 +408,7 @@ TEST_CASE("WithoutRoomForBothMembersTheOldOneStaysAndTheRefusalSaysWhatIsMissing
   const Unpacked old("3530-learner");
   const Tree before = testing::TreeOf(*old.Files());
   // Zeros after its pages, as bbolt leaves them; a hole takes no room here.
-  fs::resize_file(scene.snapshot, fs::space(old.data()).available + (std::uint64_t{64} << 30));
+  fs::resize_file(scene.snapshot, fs::space(old.data()).free + (std::uint64_t{64} << 30));
   const Status refused = scene.Do(kApply, old.data());
   REQUIRE_FALSE(refused);
   CHECK(refused.error().code == "no-space");

@@ -19,12 +19,35 @@ step allocate setpriv --reuid={owner} --regid=1 --clear-groups fallocate -l 6400
 umount /run/mnt
 """
 
+FOREIGN_RESERVE = """
+{mkfs} /dev/ubda && mount -o resuid=998 /dev/ubda /run/mnt && cd /run/mnt || exit
+cp -a "$TREE/var/lib/etcd" . && chown -R 0 etcd
+for size in 64M 4M 256K 4K; do
+  while {as_in_container} fallocate -l $size image-$((++number)); do true; done
+done
+step refused {as_in_container} "$PROGRAM" apply /run/mnt/etcd --yes --json
+rescue apply apply /run/mnt/etcd --yes --json
+cd / && umount /run/mnt
+"""
 
-def deletes_only(bench, mkfs, owner, expected):
+
+def run_on_empty_disk(bench, script):
     image = bench.path("full.img")
     with open(image, "wb") as file:
         file.truncate(1 << 30)
-    steps = bench.guest(FILL.format(mkfs=mkfs, owner=owner), image, environment=["TREE=" + bench.tree(), "number=0"])
+    return bench.guest(script, image, environment=["TREE=" + bench.tree(), "number=0"])
+
+
+def foreign_reserve(bench):
+    steps = run_on_empty_disk(bench, FOREIGN_RESERVE.format(mkfs=EXT4, as_in_container="setpriv --bounding-set=-sys_resource"))
+    error = steps["refused"].expect(7).json()["error"]
+    check(error["code"] == "no-space" and "only 0 B is free" in error["message"], str(error))
+    steps["apply"].expect(0)
+    return "root counts another user's reserve only with CAP_SYS_RESOURCE"
+
+
+def deletes_only(bench, mkfs, owner, expected):
+    steps = run_on_empty_disk(bench, FILL.format(mkfs=mkfs, owner=owner))
     disk = steps["apply"].expect(0).json()["disk"]
     deleted = [file["path"] for file in disk["preparation"]["deleted"]]
     check(deleted == ["/var/log/" + expected], f"deleted: {deleted}")
@@ -37,5 +60,6 @@ EXT4 = "mkfs.ext4 -q -m 10 -E lazy_journal_init"
 CASES = {
     "reserve-for-root": functools.partial(deletes_only, mkfs=EXT4, owner=0, expected="syslog.80"),
     "reserve-not-for-etcd": functools.partial(deletes_only, mkfs=EXT4, owner=998, expected="syslog.200"),
+    "reserve-of-another-user": foreign_reserve,
     "full-xfs": functools.partial(deletes_only, mkfs="mkfs.xfs -q", owner=0, expected="syslog.80"),
 }
