@@ -57,7 +57,8 @@ KVM_PATIENCE_SECONDS = 12
 # task switch, five-level paging and additional access checks. That saves about a third of the boot time.
 EMULATED_CPU = "max,erms=off,fsrm=off,xsave=off,avx=off,la57=off,smap=off,pku=off,pks=off"
 # What QEMU says when KVM is absent, shut, or gives up on a guest. After that it may stay up and do nothing.
-KVM_FAILED = re.compile(r"^.*kvm.*$", re.MULTILINE | re.IGNORECASE)
+# A nested KVM may also lack System Management Mode, which Secure Boot needs.
+KVM_FAILED = re.compile(r"^.*(?:kvm|not supported by this hypervisor).*$", re.MULTILINE | re.IGNORECASE)
 MONITOR_PATIENCE_SECONDS = 60
 
 

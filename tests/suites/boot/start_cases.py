@@ -27,7 +27,8 @@ QEMU_WITHOUT_KVM = """#!/bin/sh
 case "$*" in *"-accel kvm"*) {complaint}; exec sleep 1000 ;; esac
 exec {qemu} "$@"
 """
-COMPLAINTS = {"internal error": "echo 'KVM internal error. Suberror: 1' >&2", "silence": "true"}
+COMPLAINTS = {"internal error": "echo 'KVM internal error. Suberror: 1' >&2", "silence": "true",
+              "no SMM": "echo 'System Management Mode not supported by this hypervisor.' >&2; exit 1"}
 
 
 def bare_initrd(directory, init=BARE_INIT):
