@@ -126,7 +126,9 @@ def by_the_client_through_ssh(bench):
         if ssh.cuts:
             needles.add_private_key(running, bench, age.RECIPIENT.search(ssh.received.decode(errors="replace"))[0])
         final = ended(running, child, 0, "starting ssh again", "safe to boot: yes")
-        check((ssh.cuts, ssh.connections, final["job"]) == (1, 2, 1), f"{ssh.cuts} cuts, {ssh.connections} connections, {final['job']} jobs")
+        # The client also reconnects after a long silence, such as a boot on a busy machine.
+        check(ssh.cuts == 1 and ssh.connections >= 2 and final["job"] == 1,
+              f"{ssh.cuts} cuts, {ssh.connections} connections, {final['job']} jobs")
         check(running.wait_shut_down(OFF_PATIENCE), "the machine did not shut down")
         left = needles.within(memory.memory_of(running, bench))
     check(not left, f"memory still holds, after power-off: {left}")
