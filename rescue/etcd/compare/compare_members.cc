@@ -116,6 +116,10 @@ class Ranker {
     return standing(copy).base ? 0 : copies_[copy].repair_loss.value_or(0);
   }
 
+  bool IsRepairLossKnown(std::size_t copy) const {
+    return copies_[copy].damage.empty() || copies_[copy].repair_loss || standing(copy).base;
+  }
+
   bool CanBeKept(std::size_t copy) const {
     return copies_[copy].usable() && (!copies_[copy].is_beyond_repair || standing(copy).base);
   }
@@ -133,12 +137,11 @@ class Ranker {
 
   CopyWeight WeightInHistory(std::size_t number) const {
     const Copy& copy = copies_[number];
-    const bool has_known_repair = copy.damage.empty() || copy.repair_loss || standing(number).base;
     return {CanBeKept(number),
             standing(number).writes > 0,
             !IsRemovedInVain(number),
             !HasCorruptAlarm(copy, copies_),
-            has_known_repair,
+            IsRepairLossKnown(number),
             Excess(standing(number).position, RepairLoss(number)),
             copy.damage.empty(),
             copy.last_term,
@@ -258,7 +261,7 @@ class Ranker {
       const std::size_t best = history.front();
       return std::tuple(
           CanBeKept(best), standing(best).writes > 0, -std::to_underlying(notes_.suspicions[best]),
-          -better[best], RepairLoss(best) == 0, Serves(history),
+          -better[best], IsRepairLossKnown(best) && RepairLoss(best) == 0, Serves(history),
           Excess(standing(best).writes, RepairLoss(best)), !copies_[best].removed,
           CountMembers(history), copies_[best].damage.empty(), copies_[best].unreadable.empty());
     };

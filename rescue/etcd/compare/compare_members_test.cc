@@ -534,5 +534,15 @@ TEST_CASE("ARealSurvivorIsSummarizedByItsOwnWords") {
   CHECK(summary.revision == 211);
 }
 
+TEST_CASE("AnUnknownRepairLossDoesNotCountAsNoLoss") {
+  const Copy intact = Voter("intact", 1, 2, 900);
+  Copy serving = Damaged(Voter("serving", 2, 2, 900));
+  serving.cluster_id = kCluster + 1;
+  serving.serves = true;
+  CHECK(Compare({intact, serving}).ranking.front() == 0);
+  serving.repair_loss = 0;
+  CHECK(Compare({intact, serving}).ranking.front() == 1);
+}
+
 }  // namespace
 }  // namespace rescue::etcd
