@@ -1,5 +1,6 @@
 #include "rescue/etcd/inspect/wal_check.h"
 
+#include "rescue/etcd/inspect/forced_change.h"
 #include "rescue/etcd/mvcc/bump.h"
 #include "rescue/etcd/mvcc/key_filter.h"
 
@@ -51,34 +52,6 @@ std::size_t CountCertainRecords(const Operation& operation) {
   return fewest == SIZE_MAX ? 1 : fewest;
 }
 
-// --force-new-cluster replaces the entries above the recorded commit index, even applied ones, with
-// membership changes, and then starts a new term. Returns the last entry between `older` and `newer`
-// that may be such a change, or 0.
-std::uint64_t FindForcedChange(const raftlog::Log& log, std::uint64_t older, std::uint64_t newer) {
-  for (std::uint64_t index = newer; index > older + 1; --index) {
-    const raftlog::EntryRef* const entry = log.Find(index - 1);
-    const raftlog::EntryRef* const next = log.Find(index);
-    if (entry == nullptr || next == nullptr) break;
-    if (entry->type == raftlog::EntryType::kConfChange && next->term > entry->term) {
-      return entry->index;
-    }
-  }
-  return 0;
-}
-
-// Returns the last forced change whose replaced writes the compaction may have covered, or 0.
-std::uint64_t FindCompactedForcedChange(std::span<const WalRequest> window,
-                                        std::span<const RevisionRecords> revisions,
-                                        const RevisionContext& context) {
-  if (window.empty()) return 0;
-  std::uint64_t newer = context.log.last_index();
-  for (const RevisionRecords& revision : revisions) {
-    if (revision.main < context.compacted) break;
-    if (revision.writer) newer = window[*revision.writer].entry.index;
-  }
-  return FindForcedChange(context.log, window.back().entry.index, newer);
-}
-
 class MismatchFinder {
  public:
   MismatchFinder(std::span<const WalRequest> window, std::span<const RevisionRecords> revisions,
@@ -86,7 +59,7 @@ class MismatchFinder {
       : window_(window),
         revisions_(revisions),
         context_(context),
-        forced_at_(FindCompactedForcedChange(window, revisions, context)),
+        forced_at_(FindCompactedForcedChange(context.log, window, revisions, context.compacted)),
         certain_(context.may_reject ? 0 : CountUnderCurrentRules(window, context.rescued_at)) {}
 
   std::vector<Mismatch> Run() {

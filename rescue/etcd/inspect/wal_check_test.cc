@@ -1,8 +1,10 @@
 #include "rescue/etcd/inspect/wal_check.h"
 
 #include <catch2/catch_test_macros.hpp>
+#include <catch2/generators/catch_generators.hpp>
 
 #include "rescue/common/base/proto.h"
+#include "rescue/etcd/inspect/wal_continuity.h"
 #include "rescue/etcd/mvcc/history_testing.h"
 #include "tests/support/fixtures.h"
 #include "tests/support/memory_file_system.h"
@@ -23,6 +25,7 @@ class WalAndDatabase {
   }
 
   void PutInDatabase(const std::string& key, const std::string& value) { history_.Put(key, value); }
+  void DeleteInDatabase(const std::string& key) { history_.Delete(key); }
 
   void PutInWal(const std::string& key, const std::string& value) {
     std::string put;
@@ -59,19 +62,32 @@ class WalAndDatabase {
     Backend backend;
     backend.compacted = history_.revision();
     backend.consistent_index = log_.last_index();
-    const rescue::testing::MemoryFileSystem no_files;
-    Alignment alignment = Align(no_files, raftlog::Log(), database, 0, {100, kMiB}).value();
-    alignment.window = std::move(window_);
-    MatchRevisions(alignment.window, alignment.revisions);
-    const auto mismatches = CheckAgainstWal(log_, database, backend, alignment).value();
+    const auto mismatches = CheckAgainstWal(log_, database, backend, AlignWith(database)).value();
     return mismatches.empty() ? "" : mismatches.front().reason;
   }
 
+  // Adds enough writes for the WAL to continue the database. Call it only once.
+  std::uint64_t CountSkippedWrites(bool compacts) {
+    for (int i = 0; i < 80; ++i) Put(fmt::format("later/{}", i), "value");
+    const auto file = rescue::testing::MemoryFile(
+        testing::MakeBackend(history_, {.finished = compacts ? history_.revision() : 0}).bytes());
+    const auto database = bolt::Database::Open(*file).value();
+    return CompareHistory(no_files_, log_, database, AlignWith(database)).value().missing;
+  }
+
  private:
+  Alignment AlignWith(const bolt::Database& database) {
+    Alignment alignment = Align(no_files_, raftlog::Log(), database, 0, {100, kMiB}).value();
+    alignment.window = std::move(window_);
+    MatchRevisions(alignment.window, alignment.revisions);
+    return alignment;
+  }
+
   void AddEntry(raftlog::EntryType type) {
     log_.entries.push_back({.term = term_, .index = log_.entries.size() + 1, .type = type});
   }
 
+  rescue::testing::MemoryFileSystem no_files_;
   std::uint64_t term_ = 2;
   raftlog::Log log_;
   std::vector<WalRequest> window_;
@@ -108,6 +124,31 @@ TEST_CASE("AWriteWithoutAnEntryIsCorruptionUnlessANewClusterWasForcedThere") {
   member.PutSeveral("after/");
   member.ForceNewCluster();
   CHECK(member.CompactAndCheck() == "no WAL entry has written revision 5");
+}
+
+TEST_CASE("WritesBeforeAnEntryThatWasReplacedByForceDoNotCountAsSkipped") {
+  const bool compacts = GENERATE(false, true);
+  WalAndDatabase member;
+  member.PutSeveral("before/");
+  SECTION("it has created a key") { member.PutInDatabase("replaced", "value"); }
+  SECTION("it has deleted a key") { member.DeleteInDatabase("before/b"); }
+  member.ForceNewCluster();
+  CHECK(member.CountSkippedWrites(compacts) == 0);
+}
+
+TEST_CASE("ForcingANewClusterDoesNotHideASkippedWrite") {
+  WalAndDatabase member;
+  member.PutSeveral("before/");
+  SECTION("before it") {
+    member.PutInWal("skipped", "value");
+    member.ForceNewCluster();
+    CHECK(member.CountSkippedWrites(/*compacts=*/false) == 1);
+  }
+  SECTION("after it") {
+    member.ForceNewCluster();
+    member.PutInWal("skipped", "value");
+    CHECK(member.CountSkippedWrites(/*compacts=*/true) == 1);
+  }
 }
 
 TEST_CASE("ForcingANewClusterDoesNotHideACorruptValue") {

@@ -4,6 +4,7 @@
 #include <unordered_map>
 
 #include "rescue/etcd/inspect/findings.h"
+#include "rescue/etcd/inspect/forced_change.h"
 #include "rescue/etcd/mvcc/backend.h"
 #include "rescue/etcd/raftlog/snap.h"
 
@@ -201,6 +202,22 @@ class HistoryComparison {
                    history_.unseen, Plural(kEnough, "# revision", "# revisions")));
   }
 
+  // Older writes only seem to be missing if a write whose entry was replaced has superseded them, or
+  // if the count has stopped at its revision.
+  bool IsExplainedByForcedChange() const {
+    const std::uint64_t missing = tally_.newest_missing;
+    if (missing <
+        FindCompactedForcedChange(log_, alignment_.window, alignment_.revisions, compacted_)) {
+      return true;
+    }
+    const auto last_found = std::ranges::adjacent_find(
+        revisions_,
+        [](const auto* newer, const auto* older) { return newer->writer && !older->writer; });
+    return last_found != revisions_.end() &&
+           FindForcedChange(log_, missing, alignment_.window[*(*last_found)->writer].entry.index) !=
+               0;
+  }
+
   bool JudgeApplied() {
     history_.found = tally_.found;
     history_.in_doubt = tally_.in_doubt;
@@ -212,7 +229,9 @@ class HistoryComparison {
         (tally_.found >= kEnough || tally_.undecided <= kEnough * tally_.found);
     // Beyond so many writes in a row, others belong to a past that etcd itself has left behind.
     const bool left_behind = !few_missing && tally_.found_first >= kEnough;
-    history_.missing = left_behind ? 0 : tally_.missing;
+    if (tally_.missing > 0 && !left_behind && !IsExplainedByForcedChange()) {
+      history_.missing = tally_.missing;
+    }
     history_.newest_misfit = std::max(history_.newest_misfit, tally_.newest_missing);
     if (!few_missing && !left_behind) return false;
     return Answer(
