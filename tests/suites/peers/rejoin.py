@@ -72,6 +72,9 @@ def break_and_rejoin(cluster, member, breakage):
         if breakage is change_a_record:
             member.wait_ready()
             lost = member.check_refused("would-lose-writes")["rejoin"]["plan"]["lost_keys"]
+            # The writer's current request may be in this member's WAL before the leader has applied it.
+            if lost and lost[0].startswith("/written/"):
+                del lost[0]
             check(lost == ["/first/1?"], "the lost keys are %s" % lost)
             consent = ["--accept-loss"]
         done = member.rejoin("--yes", "--json", *consent, status=(0, 7) if breakage is roll_back else 0)
