@@ -28,7 +28,7 @@ struct DiskSpace {
   std::uint64_t free = 0;  // bytes
   std::uint64_t capacity = 0;
   std::uint64_t free_inodes = 0;        // the largest number if the file system has no fixed count
-  std::uint64_t free_with_reserve = 0;  // includes ext4's reserve, whoever may use it
+  std::uint64_t free_with_reserve = 0;  // includes ext4's reserve, even another user's
 };
 // Returns what the user `uid` can still write to the file system of this descriptor.
 Result<DiskSpace> MeasureSpace(int fd, std::uint32_t uid);
