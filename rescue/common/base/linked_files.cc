@@ -22,10 +22,12 @@ struct Real {
 // on the way is looked up once.
 class OnMachine {
  public:
+  explicit OnMachine(std::string root) : root_(std::move(root)) {}
+
   Result<Real> operator()(std::string_view path) {
     const Resolved real = Resolve(path);
     if (!real) return FailErrno("open", Printable(path), real.error());
-    ASSIGN_OR_RETURN(auto folder, RealFileSystem::OpenRoot(real->parent_path().string()));
+    ASSIGN_OR_RETURN(auto folder, RealFileSystem::OpenRoot(root_ + real->parent_path().string()));
     return Real{std::move(folder), real->filename().string()};
   }
 
@@ -55,16 +57,18 @@ class OnMachine {
 
   // Only the last name of `path` may be a link.
   Resolved ResolveName(const fs::path& path, int links) {
-    if (path_guard != nullptr && !path_guard(path)) return std::unexpected(ETIMEDOUT);
+    const std::string whole = root_ + path.string();
+    if (path_guard != nullptr && !path_guard(whole)) return std::unexpected(ETIMEDOUT);
     std::error_code error;
-    const bool is_link = fs::is_symlink(path, error);
-    const fs::path target = is_link ? fs::read_symlink(path, error) : fs::path();
+    const bool is_link = fs::is_symlink(whole, error);
+    const fs::path target = is_link ? fs::read_symlink(whole, error) : fs::path();
     if (error) return std::unexpected(error.value());
     if (!is_link) return path;
     if (links == kMostLinks) return std::unexpected(ELOOP);
     return Resolve((path.parent_path() / target).string(), links + 1);
   }
 
+  std::string root_;
   std::map<std::string, std::string> resolved_;  // "": it is not there
 };
 
@@ -137,7 +141,11 @@ class LinkedFiles final : public FileView {
 
 void SetPathGuard(bool (*may_touch)(const std::string& path)) { path_guard = may_touch; }
 
-std::unique_ptr<FileView> MachineFiles() { return std::make_unique<LinkedFiles>(OnMachine()); }
+std::unique_ptr<FileView> MachineFiles() { return FilesBelowRoot(""); }
+
+std::unique_ptr<FileView> FilesBelowRoot(const std::string& root) {
+  return std::make_unique<LinkedFiles>(OnMachine(root));
+}
 
 std::unique_ptr<FileView> VolumeFiles(const RealFileSystem& volume) {
   return std::make_unique<LinkedFiles>(

@@ -5,17 +5,17 @@
 namespace rescue::live {
 
 node::Resolver MakeResolver() {
-  constexpr std::chrono::seconds kForAllLookups{5};
+  constexpr std::chrono::seconds kForFailedLookups{5};
   struct Lookups {
     std::map<std::string, std::vector<std::string>> answers;
     std::chrono::steady_clock::duration spent{};
   };
   return [=, lookups = std::make_shared<Lookups>()](const std::string& name) {
     const auto [answer, is_new] = lookups->answers.try_emplace(name);
-    if (!is_new || lookups->spent >= kForAllLookups) return answer->second;
+    if (!is_new || lookups->spent >= kForFailedLookups) return answer->second;
     const auto start = std::chrono::steady_clock::now();
     const auto addresses = http::Resolve(http::Server::Of(fmt::format("http://{}:2380", name)));
-    lookups->spent += std::chrono::steady_clock::now() - start;
+    if (!addresses) lookups->spent += std::chrono::steady_clock::now() - start;
     for (const http::Address& address : addresses.value_or(std::vector<http::Address>())) {
       answer->second.push_back(address.text);
     }

@@ -7,7 +7,7 @@
 namespace rescue::live {
 
 // Returns a resolver for the network of the calling thread. It remembers its answers, and starts no
-// further lookup once they have taken two seconds in all.
+// further lookup once the failed ones have taken five seconds in all.
 node::Resolver MakeResolver();
 
 // A loopback URL in the list of a member on another machine means that machine, and is replaced

@@ -79,7 +79,7 @@ std::optional<host::Network> FindNetworkOfIdlePod(const node::EtcdPod& pod) {
     }
   }
   return host::NetworkWithAddress(FindPodAddress(AsText(*hosts), pod.name), namespaces,
-                                  AsText(*hosts), FindPodResolver(files, pod));
+                                  {std::string(AsText(*hosts)), FindPodResolver(files, pod)});
 }
 
 }  // namespace
@@ -101,6 +101,9 @@ std::optional<host::Network> FindEtcdNetwork(const datadir::Target& target, Outl
   }
   const bool is_container =
       process != 0 || target.places.host.supervisor() == node::Supervisor::kContainer;
+  // If this program runs in a container, the node's init process has the names of a stopped etcd.
+  const bool is_outside = target.node && target.node->layout.data_directory.starts_with("host/");
+  if (!is_container && is_outside && host::SharesNetworkWith(1)) return host::NetworkOf(1);
   if (!is_container || target.manifest() == nullptr) return std::nullopt;
   return host::NetworkOf(FindOtherMembersProcess(target));
 }

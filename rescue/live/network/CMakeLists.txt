@@ -1,1 +1,1 @@
-rescue_library(network DEPENDS lib_base OpenSSL::SSL)
+rescue_library(network DEPENDS lib_base OpenSSL::SSL PkgConfig::cares)

@@ -1,30 +1,27 @@
 #include "rescue/live/network/name_service.h"
 
+#define CARES_NO_DEPRECATED  // Debian 12's c-ares lacks the successors of these functions.
+#include <ares.h>
 #include <arpa/inet.h>
 #include <arpa/nameser.h>
 #include <netdb.h>
-#include <poll.h>
-#include <resolv.h>
-#include <sys/socket.h>
 
-#include <condition_variable>
+#include <future>
 #include <ranges>
-#include <thread>
 
 #include "rescue/common/base/text_encoding.h"
-#include "rescue/common/base/unique_fd.h"
 #include "rescue/live/network/sockets.h"
 #include "rescue/live/network/stream.h"
 
 namespace rescue::host {
 namespace {
 
-constexpr std::size_t kMaxNameServers = 3;  // as in glibc
+constexpr std::size_t kMaxNameServers = 3;  // as in Go
+constexpr int kMaxUdpResponse = 1232;       // as in Go
 constexpr std::size_t kMaxSearchDomains = 32;
-// Together 5 seconds, which is the default of resolv.conf(5).
-constexpr int kDnsAttempts = 5;
-constexpr std::chrono::milliseconds kToAnswerQuery{1000};
-constexpr std::chrono::milliseconds kBeforeNextServer{500};
+constexpr std::chrono::seconds kBeforeResending{1};
+constexpr std::chrono::seconds kToStartLastAttempt{12};
+constexpr std::chrono::seconds kForIpv6Too{1};  // Some servers ignore queries for IPv6 addresses.
 constexpr std::chrono::milliseconds kSlowLookup{200};
 
 // Returns the words of each line, without comments.
@@ -32,123 +29,93 @@ std::vector<std::vector<std::string>> ConfigurationLines(std::string_view text) 
   std::vector<std::vector<std::string>> lines;
   for (const auto part : std::views::split(text, '\n')) {
     const std::string_view line(part);
-    auto words = WordsOf(std::string(line.substr(0, line.find_first_of("#;"))));
-    if (words.size() > 1) lines.push_back(std::move(words));
+    auto words = WordsOf(line.substr(0, line.find_first_of("#;")));
+    if (!words.empty()) lines.push_back(std::move(words));
   }
   return lines;
 }
 
-UniqueFd ConnectToNameServer(const std::string& server) {
-  addrinfo wanted{};
-  wanted.ai_socktype = SOCK_DGRAM;
-  wanted.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV;
-  addrinfo* found = nullptr;
-  if (::getaddrinfo(server.c_str(), "53", &wanted, &found) != 0) return {};
-  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> list(found, &::freeaddrinfo);
-  UniqueFd socket(::socket(found->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0));
-  if (!socket || ::connect(socket.get(), found->ai_addr, found->ai_addrlen) != 0) return {};
-  return socket;
+std::string HostsKey(const std::string& name) {
+  return LowerCase(name.substr(0, name.find_last_not_of('.') + 1));
 }
 
-NameService::Answer SendQuery(const std::string& address, const std::string& name, int type,
-                              int attempts, const http::Timer& timer) {
-  std::array<unsigned char, NS_PACKETSZ> query{};
-  const int size = ::res_mkquery(ns_o_query, name.c_str(), ns_c_in, type, nullptr, 0, nullptr,
-                                 query.data(), static_cast<int>(query.size()));
-  if (size < 0) return std::vector<std::string>();
-  const UniqueFd server = ConnectToNameServer(address);
-  pollfd entry{server.get(), POLLIN, 0};
-  do {
-    if (attempts-- == 0 || timer.HasExpired()) return {};
-    if (::send(server.get(), query.data(), static_cast<std::size_t>(size), 0) < 0) return {};
-  } while (!timer.Wait({&entry, 1}, kToAnswerQuery));
-  std::array<std::byte, 4096> response{};
-  const ssize_t received = ::recv(server.get(), response.data(), response.size(), MSG_DONTWAIT);
-  // The first two bytes are the ID of the query.
-  if (received < NS_HFIXEDSZ || std::memcmp(response.data(), query.data(), 2) != 0) return {};
-  // As in Go and glibc, only an answer and "no such name" are final.
-  const int code = std::to_integer<int>(response[3]) & 0x0f;
-  if (code != ns_r_noerror && code != ns_r_nxdomain) return {};
-  auto addresses =
-      AddressesInDnsResponse(ByteView(response).first(static_cast<std::size_t>(received)));
-  const bool is_truncated = (std::to_integer<int>(response[2]) & 0x02) != 0;
-  if (addresses.empty() && is_truncated) return {};
-  return addresses;
-}
+bool HasAddresses(const NameService::Answer& answer) { return answer && !answer->empty(); }
 
-NameService::Answer AskNameServer(const std::string& server,
-                                  const std::vector<std::string>& candidates,
-                                  const std::stop_token& stop) {
-  // A failure in one search domain does not end the search, but two timeouts do.
-  const http::Timer timer({.total = 2 * kDnsAttempts * kToAnswerQuery, .stop = stop});
-  NameService::Answer without_address = std::vector<std::string>();
-  for (const std::string& name : candidates) {
-    auto addresses = SendQuery(server, name, ns_t_a, kDnsAttempts, timer);
-    // Some servers ignore queries for IPv6 addresses.
-    const int attempts = !addresses ? 0 : addresses->empty() ? kDnsAttempts : 1;
-    const auto ipv6 = SendQuery(server, name, ns_t_aaaa, attempts, timer);
-    if (addresses && ipv6) std::ranges::copy(*ipv6, std::back_inserter(*addresses));
-    if (addresses && !addresses->empty()) return addresses;
-    if (!ipv6) without_address.reset();
+struct DnsQuery {
+  int type = 0;
+  bool is_done = false;
+  NameService::Answer answer = {};
+};
+
+void OnDnsResponse(void* context, int status, int /*timeouts*/, unsigned char* response, int size) {
+  DnsQuery& query = *static_cast<DnsQuery*>(context);
+  // The caller keeps the time, because c-ares shortens a timeout of more than five seconds.
+  if (status == ARES_ETIMEOUT || std::exchange(query.is_done, true)) return;
+  // An empty response that is neither authoritative nor recursive only refers to other servers.
+  if (status == ARES_ENODATA && size > 3 && !(response[2] & 0x04) && !(response[3] & 0x80)) return;
+  hostent* found = nullptr;
+  if (status == ARES_SUCCESS) {
+    status = query.type == ns_t_a
+                 ? ::ares_parse_a_reply(response, size, &found, nullptr, nullptr)
+                 : ::ares_parse_aaaa_reply(response, size, &found, nullptr, nullptr);
   }
-  return without_address;
+  const std::unique_ptr<hostent, decltype(&::ares_free_hostent)> host(found, &::ares_free_hostent);
+  if (!host && status != ARES_ENODATA && status != ARES_ENOTFOUND && status != ARES_EBADNAME)
+    return;
+  auto& addresses = query.answer.emplace();
+  for (std::size_t i = 0; host && host->h_addr_list[i] != nullptr; ++i) {
+    std::array<char, INET6_ADDRSTRLEN> text{};
+    (void)::inet_ntop(host->h_addrtype, host->h_addr_list[i], text.data(), text.size());
+    addresses.emplace_back(text.data());
+  }
+}
+
+void OnDnsSocket(void* context, int socket, int reads, int writes) {
+  auto& sockets = *static_cast<std::vector<pollfd>*>(context);
+  std::erase_if(sockets, [&](const pollfd& entry) { return entry.fd == socket; });
+  const auto events = static_cast<short>((reads != 0 ? POLLIN : 0) | (writes != 0 ? POLLOUT : 0));
+  if (events != 0) sockets.push_back({socket, events, 0});
 }
 
 }  // namespace
 
-std::vector<std::string> AddressesInDnsResponse(ByteView response) {
-  std::vector<std::string> addresses;
-  if (response.size() < NS_HFIXEDSZ) return addresses;
-  const auto* const bytes = reinterpret_cast<const unsigned char*>(response.data());
-  const auto number_at = [&](std::size_t at) {
-    return std::size_t{bytes[at]} << 8 | bytes[at + 1];
+NameService::NameService(const NameConfiguration& configuration, std::uint16_t dns_port)
+    : port_(dns_port) {
+  const auto is_address = [](const auto& text) {
+    return ParseIpAddress(text.substr(0, text.find('%')));
   };
-  const std::size_t questions = number_at(4);
-  const std::size_t answers = number_at(6);
-  std::size_t at = NS_HFIXEDSZ;
-  for (std::size_t record = 0; record < questions + answers; ++record) {
-    const int name_size = ::dn_skipname(bytes + at, bytes + response.size());
-    if (name_size < 0) break;
-    const std::size_t fields = at + static_cast<std::size_t>(name_size);
-    at = fields + (record < questions ? NS_QFIXEDSZ : NS_RRFIXEDSZ);
-    if (at > response.size()) break;
-    if (record < questions) continue;
-    const std::size_t type = number_at(fields);
-    const std::size_t size = number_at(at - 2);
-    if (size > response.size() - at) break;
-    const bool is_ipv4 = type == ns_t_a && size == NS_INADDRSZ;
-    if (is_ipv4 || (type == ns_t_aaaa && size == NS_IN6ADDRSZ)) {
-      std::array<char, INET6_ADDRSTRLEN> text{};
-      (void)::inet_ntop(is_ipv4 ? AF_INET : AF_INET6, bytes + at, text.data(), text.size());
-      addresses.emplace_back(text.data());
-    }
-    at += size;
-  }
-  return addresses;
-}
-
-NameService::NameService(std::string_view hosts, std::string_view resolver) {
-  for (const auto& words : ConfigurationLines(hosts)) {
-    if (!ParseIpAddress(words[0])) continue;
-    for (const std::string& name : words | std::views::drop(1)) {
-      hosts_[LowerCase(name)].push_back(words[0]);
-    }
+  for (const auto& words : ConfigurationLines(configuration.hosts)) {
+    if (!is_address(words[0])) continue;
+    for (const auto& name : words | std::views::drop(1)) hosts_[HostsKey(name)].push_back(words[0]);
   }
   hosts_.try_emplace("localhost", std::vector<std::string>{"127.0.0.1"});
-  for (const auto& words : ConfigurationLines(resolver)) {
-    if (words[0] == "nameserver" && servers_.size() < kMaxNameServers) {
-      servers_.push_back(words[1]);
+  for (const auto& words : ConfigurationLines(configuration.nsswitch)) {
+    if (words[0] != "hosts:") continue;
+    prefers_dns_ = std::ranges::find(words, "dns") < std::ranges::find(words, "files");
+  }
+  for (const auto& words : ConfigurationLines(configuration.resolver)) {
+    if (words[0] == "nameserver" && words.size() > 1 && is_address(words[1])) {
+      if (servers_.size() < kMaxNameServers) servers_.push_back(words[1]);
     } else if (words[0] == "search" || words[0] == "domain") {
       search_.assign(words.begin() + 1, words.end());
       search_.resize(std::min(search_.size(), kMaxSearchDomains));
     } else if (words[0] == "options") {
-      constexpr std::string_view kNdots = "ndots:";
-      for (const std::string& word : words) {
-        if (word.starts_with(kNdots)) ndots_ = std::strtoul(&word[kNdots.size()], nullptr, 10);
-      }
+      for (const std::string& word : words) SetOption(word);
     }
   }
-  if (servers_.empty()) servers_.emplace_back("127.0.0.1");
+  if (servers_.empty()) servers_ = {"127.0.0.1", "::1"};
+  std::erase(search_, ".");
+  const std::string own = HostsKey(configuration.host_name);
+  if (search_.empty() && own.contains('.')) search_ = {own.substr(own.find('.') + 1)};
+}
+
+// The upper limits are those of resolv.conf(5).
+void NameService::SetOption(const std::string& option) {
+  const long value = std::strtol(&option[option.find(':') + 1], nullptr, 10);
+  if (option.starts_with("ndots:")) ndots_ = std::clamp(value, 0L, 15L);
+  if (option.starts_with("attempts:")) attempts_ = std::clamp(value, 1L, 5L);
+  if (option.starts_with("timeout:")) timeout_ = std::chrono::seconds(std::clamp(value, 1L, 30L));
+  if (option == "use-vc" || option == "usevc" || option == "tcp") uses_tcp_ = true;
 }
 
 std::vector<std::string> NameService::Candidates(const std::string& name) const {
@@ -156,55 +123,100 @@ std::vector<std::string> NameService::Candidates(const std::string& name) const 
   std::vector<std::string> names;
   names.reserve(search_.size() + 1);
   for (const std::string& domain : search_) names.push_back(fmt::format("{}.{}", name, domain));
-  const bool is_tried_first = static_cast<std::size_t>(std::ranges::count(name, '.')) >= ndots_;
-  names.insert(is_tried_first ? names.begin() : names.end(), name);
+  names.insert(std::ranges::count(name, '.') >= ndots_ ? names.begin() : names.end(), name);
   return names;
 }
 
-// Each server has a head start over the next one. The first addresses count at once, but "no such
-// name" only after the earlier servers have failed, because a later one may lack internal names.
-NameService::Answer NameService::AskNameServers(const std::string& name) const {
-  std::mutex mutex;
-  std::condition_variable changed;
-  std::map<std::size_t, Answer> answers;  // by the number of the server
-  const auto conclude = [&]() -> Answer {
-    for (const auto& [server, answer] : answers) {
-      if (answer && !answer->empty()) return answer;
+NameService::Answer NameService::AskServer(const std::string& server, const std::string& name,
+                                           int type, const std::stop_token& stop) const {
+  static const int library_status = ::ares_library_init(ARES_LIB_INIT_ALL);
+  DnsQuery query{.type = type};
+  std::vector<pollfd> sockets;
+  std::string no_file = "/dev/null";
+  ares_options options{};
+  options.flags = ARES_FLAG_EDNS | (uses_tcp_ ? ARES_FLAG_USEVC : 0);
+  options.ednspsz = kMaxUdpResponse;
+  options.timeout = static_cast<int>(std::chrono::milliseconds(timeout_).count());
+  options.tries = 1;
+  options.udp_port = options.tcp_port = port_;
+  options.resolvconf_path = no_file.data();
+  options.sock_state_cb = OnDnsSocket;
+  options.sock_state_cb_data = &sockets;
+  const int given = ARES_OPT_FLAGS | ARES_OPT_EDNSPSZ | ARES_OPT_TIMEOUTMS | ARES_OPT_TRIES |
+                    ARES_OPT_UDP_PORT | ARES_OPT_TCP_PORT | ARES_OPT_RESOLVCONF |
+                    ARES_OPT_SOCK_STATE_CB;
+  ares_channel channel = nullptr;
+  if (library_status != 0 || ::ares_init_options(&channel, &options, given) != 0) return {};
+  const std::unique_ptr<ares_channeldata, decltype(&::ares_destroy)> owner(channel,
+                                                                           &::ares_destroy);
+  if (::ares_set_servers_csv(channel, server.c_str()) != 0) return {};
+  const http::Timer timer({.total = timeout_, .stop = stop});
+  const auto is_waiting = [&] { return !query.is_done && !timer.HasExpired(); };
+  while (is_waiting()) {
+    ::ares_query(channel, name.c_str(), ns_c_in, type, OnDnsResponse, &query);
+    while (is_waiting() && timer.Wait(sockets, uses_tcp_ ? timeout_ : kBeforeResending)) {
+      const pollfd ready = std::ranges::max(sockets, {}, &pollfd::revents);
+      ::ares_process_fd(channel, (ready.revents & ~POLLOUT) != 0 ? ready.fd : ARES_SOCKET_BAD,
+                        (ready.revents & POLLOUT) != 0 ? ready.fd : ARES_SOCKET_BAD);
     }
-    for (std::size_t server = 0; answers.contains(server); ++server) {
-      if (answers[server]) return answers[server];
+  }
+  return query.answer;
+}
+
+// The first candidate with addresses wins, and for each one the first server that answers. Slow
+// candidates overlap, so that a silent server does not cost its timeout for every search domain.
+NameService::Answer NameService::Search(const std::string& name) const {
+  std::stop_source stop;
+  const http::Timer timer({.total = kToStartLastAttempt, .stop = stop.get_token()});
+  const auto ask = [&](const std::string& candidate, int type) -> Answer {
+    for (long attempt = 0; attempt < attempts_ && !timer.HasExpired(); ++attempt) {
+      for (const std::string& server : servers_) {
+        if (Answer answer = AskServer(server, candidate, type, stop.get_token())) return answer;
+      }
     }
     return {};
   };
-  std::vector<std::jthread> queries;
-  const auto is_settled = [&] { return conclude() || answers.size() == queries.size(); };
-  std::unique_lock lock(mutex);
-  for (std::size_t server = 0; server < servers_.size() && !conclude(); ++server) {
-    queries.emplace_back([&, server](const std::stop_token& stop) {
-      Answer answer = AskNameServer(servers_[server], Candidates(name), stop);
-      const std::scoped_lock answering(mutex);
-      answers[server] = std::move(answer);
-      changed.notify_one();
-    });
-    changed.wait_for(lock, kBeforeNextServer, is_settled);
+  std::vector<std::pair<std::shared_future<Answer>, std::shared_future<Answer>>> lookups;
+  for (const std::string& candidate : Candidates(name)) {
+    lookups.emplace_back(std::async(std::launch::async, ask, candidate, ns_t_a),
+                         std::async(std::launch::async, ask, candidate, ns_t_aaaa));
+    const auto& ipv4 = lookups.back().first;
+    if (ipv4.wait_for(kSlowLookup) == std::future_status::ready && HasAddresses(ipv4.get())) break;
   }
-  changed.wait(lock, is_settled);
-  return conclude();
+  std::vector<std::string> addresses;
+  bool has_failed = false;
+  for (const auto& [ipv4, ipv6] : lookups) {
+    for (const auto& family : {ipv4, ipv6}) {
+      if (!addresses.empty() && family.wait_for(kForIpv6Too) != std::future_status::ready) break;
+      const Answer& answer = family.get();
+      if (answer) std::ranges::copy(*answer, std::back_inserter(addresses));
+      has_failed = has_failed || !answer;
+    }
+    if (!addresses.empty()) break;
+  }
+  stop.request_stop();
+  return has_failed && addresses.empty() ? Answer() : addresses;
 }
 
 NameService::Answer NameService::Resolve(const std::string& name) const {
-  const auto listed = hosts_.find(LowerCase(name.substr(0, name.find_last_not_of('.') + 1)));
-  if (listed != hosts_.end()) return listed->second;
+  const auto listed = hosts_.find(HostsKey(name));
+  if (listed != hosts_.end() && !prefers_dns_) return listed->second;
   const auto start = std::chrono::steady_clock::now();
   std::unique_lock lock(mutex_);
   const auto known = slow_lookups_.find(name);
   if (known != slow_lookups_.end() && start < known->second.until) return known->second.answer;
   lock.unlock();
-  Answer answer = AskNameServers(name);
+  Answer answer = Search(name);
+  if (listed != hosts_.end() && !HasAddresses(answer)) answer = listed->second;
   const auto end = std::chrono::steady_clock::now();
   lock.lock();
   if (end - start > kSlowLookup) slow_lookups_[name] = {answer, end + std::chrono::minutes(1)};
   return answer;
+}
+
+void NameService::ForgetLookups() const {
+  const std::scoped_lock lock(mutex_);
+  slow_lookups_.clear();
 }
 
 }  // namespace rescue::host

@@ -3,12 +3,12 @@
 #include <fcntl.h>
 #include <sched.h>
 #include <sys/stat.h>
-#include <unistd.h>
+#include <sys/utsname.h>
 
-#include <filesystem>
 #include <future>
 #include <mutex>
 
+#include "rescue/common/base/linked_files.h"
 #include "rescue/live/network/sockets.h"
 
 namespace rescue::host {
@@ -38,28 +38,35 @@ std::string ReadOrEmpty(const std::string& path) {
   return bytes && *bytes ? std::string(AsText(**bytes)) : std::string();
 }
 
-// The same files give the same object, which remembers its slow lookups.
-std::shared_ptr<const NameService> NameServiceFor(std::string_view hosts,
-                                                  std::string_view resolver) {
+// The same configuration gives the same object, which remembers its slow lookups.
+std::shared_ptr<const NameService> NameServiceFor(const NameConfiguration& configuration) {
   static std::mutex mutex;
-  static std::map<std::pair<std::string, std::string>, std::shared_ptr<const NameService>> services;
+  static std::map<NameConfiguration, std::shared_ptr<const NameService>> services;
   const std::scoped_lock lock(mutex);
-  auto& service = services[{std::string(hosts), std::string(resolver)}];
-  if (!service) service = std::make_shared<NameService>(hosts, resolver);
+  auto& service = services[configuration];
+  if (!service) service = std::make_shared<NameService>(configuration);
   return service;
 }
 
-std::shared_ptr<const NameService> NamesOfMachine() {
-  return NameServiceFor(ReadOrEmpty("/etc/hosts"), ReadOrEmpty("/etc/resolv.conf"));
+NameConfiguration ReadNameConfiguration(const std::function<std::string(const char*)>& read) {
+  utsname system{};
+  (void)::uname(&system);
+  return {read("/etc/hosts"), read("/etc/resolv.conf"), read("/etc/nsswitch.conf"),
+          system.nodename};
 }
 
 // A link in a container must not lead to this machine's files.
-std::string ReadWithoutLinks(const std::filesystem::path& path) {
-  std::error_code error;
-  if (is_symlink(path.parent_path(), error) || !is_regular_file(symlink_status(path, error))) {
-    return {};
-  }
-  return ReadOrEmpty(path);
+std::string ReadBelow(const std::string& root, std::string_view path) {
+  const auto bytes = ReadWhole(*FilesBelowRoot(root), path, 16 * kMiB);
+  return bytes ? std::string(AsText(*bytes)) : std::string();
+}
+
+// The calling thread takes the process's host name for good, if it has the permission.
+NameConfiguration EnterNameConfigurationOf(pid_t process) {
+  const UniqueFd space(
+      ::open(fmt::format("/proc/{}/ns/uts", process).c_str(), O_RDONLY | O_CLOEXEC));
+  (void)::setns(space.get(), CLONE_NEWUTS);
+  return ReadNameConfiguration(std::bind_front(ReadBelow, fmt::format("/proc/{}/root", process)));
 }
 
 // Registers the name service of the calling thread's namespace for as long as it lives.
@@ -91,25 +98,19 @@ bool SharesNetworkWith(pid_t process) {
 std::optional<Network> NetworkOf(pid_t process, const std::string& hosts_file) {
   UniqueFd space(::open(NamespaceOf(process).c_str(), O_RDONLY | O_CLOEXEC));
   if (!space) return std::nullopt;
-  const auto read = [](std::string_view root, const char* name) {
-    return ReadWithoutLinks(fmt::format("{}/etc/{}", root, name));
-  };
-  const std::string root = fmt::format("/proc/{}/root", process);
-  std::string hosts = read(root, "hosts");
-  if (hosts.empty()) hosts = ReadWithoutLinks(hosts_file);
-  const std::string resolver = read(root, "resolv.conf");
+  NameConfiguration names = std::async(std::launch::async, EnterNameConfigurationOf, process).get();
+  if (names.hosts.empty()) names.hosts = ReadBelow("", hosts_file);
   if (SharesNetworkWith(process)) {
-    if (hosts == read("", "hosts") && resolver == read("", "resolv.conf")) return std::nullopt;
+    if (names == ReadNameConfiguration(ReadOrEmpty)) return std::nullopt;
     space = {};
   }
-  return Network{std::move(space),
-                 process == ::getpid() ? NamesOfMachine() : NameServiceFor(hosts, resolver)};
+  return Network{std::move(space), NameServiceFor(names)};
 }
 
 Network NetworkWithAddress(const std::string& address,
-                           const std::vector<std::string>& namespace_files, std::string_view hosts,
-                           std::string_view resolver) {
-  Network network{{}, NameServiceFor(hosts, resolver)};
+                           const std::vector<std::string>& namespace_files,
+                           const NameConfiguration& names) {
+  Network network{{}, NameServiceFor(names)};
   const auto wanted = ParseIpAddress(address);
   // A pod in the node's own network has the node's address.
   if (!wanted || IsOfThisMachine(*wanted)) return network;
@@ -137,7 +138,8 @@ void RunIn(const std::optional<Network>& network, const std::function<void()>& w
 std::shared_ptr<const NameService> CurrentNameService() {
   const std::scoped_lock lock(Entered().mutex);
   const auto found = Entered().by_namespace.find(IdOfNamespace(PathOfThisThread("ns/net")));
-  return found == Entered().by_namespace.end() ? NamesOfMachine() : found->second;
+  if (found != Entered().by_namespace.end()) return found->second;
+  return NameServiceFor(ReadNameConfiguration(ReadOrEmpty));
 }
 
 }  // namespace rescue::host

@@ -1,5 +1,5 @@
 // The network and the name service of another process, such as an etcd in a pod. Nothing of that
-// process's container is executed: two of its files are read as text.
+// process's container is executed: three of its files are read as text.
 #pragma once
 
 #include <sys/types.h>
@@ -25,8 +25,8 @@ std::optional<Network> NetworkOf(pid_t process, const std::string& hosts_file = 
 // For a pod without a process, whose network namespace a file keeps alive: returns the one among
 // `namespace_files` that has the pod's address. Without such a namespace, only the names are the pod's.
 Network NetworkWithAddress(const std::string& address,
-                           const std::vector<std::string>& namespace_files, std::string_view hosts,
-                           std::string_view resolver);
+                           const std::vector<std::string>& namespace_files,
+                           const NameConfiguration& names);
 
 // Runs `work` on a thread in that network. The threads that it starts are there too. Without a
 // network, or without the permission to enter it, `work` runs where the caller is.

@@ -4,6 +4,8 @@
 
 #include <ctime>
 
+#include "rescue/live/network/network.h"
+
 namespace rescue::store {
 namespace {
 
@@ -79,8 +81,9 @@ Result<Answer> Connections::Send(const Request& request, const Sink& sink) {
   }
   auto answer = client_.Send(request, sink);
   has_answered_ = has_answered_ || client_.has_responded();
-  if (!answer) return Fail(AsStoreError(std::move(answer).error(), server, tls_));
-  return answer;
+  if (answer) return answer;
+  host::CurrentNameService()->ForgetLookups();  // A retry must ask the name servers again.
+  return Fail(AsStoreError(std::move(answer).error(), server, tls_));
 }
 
 }  // namespace rescue::store

@@ -7,7 +7,7 @@ import subprocess
 
 from . import LabError, Skipped
 
-MOUNT, NETWORK, TIME = 0x00020000, 0x40000000, 0x00000080
+MOUNT, NETWORK, TIME, UTS = 0x00020000, 0x40000000, 0x00000080, 0x04000000
 REQUIRED = "ETCD_RESCUE_REQUIRE_PRIVILEGES"
 
 _libc = ctypes.CDLL(None, use_errno=True)

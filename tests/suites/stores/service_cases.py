@@ -4,16 +4,18 @@ from __future__ import annotations
 
 import base64
 import contextlib
+import itertools
 import json
 import os
 import re
 import socket
+import subprocess
 import time
 from collections.abc import Callable
 from typing import Any
 
 import stubs
-from etcdlab import check
+from etcdlab import check, dns
 from program import Run
 from servers import serving
 from stubs import Answer, Asked
@@ -101,6 +103,19 @@ def a_dead_address_costs_a_moment(bench: Any) -> str:
         started = time.monotonic()
         finds_all(look(bench, "s3://bucket", S3_SECRET, "--store-endpoint", f"http://store.test:{port}"))
     return f"found behind it, in {time.monotonic() - started:.1f} s"
+
+
+def a_retry_asks_the_name_server_again(bench: Any) -> str:
+    """The name server ignores both queries of the first lookup."""
+    stubs.alone(bench)
+    queries = itertools.count()
+    server = dns.serve("127.0.1.1", lambda name: ["127.0.0.1"] if next(queries) >= 2 else None)
+    # The search domain is invalid, so that a lookup asks for only one name on any machine.
+    resolver = write(bench, "resolv.conf", server + "search in..valid\noptions timeout:1 attempts:1\n")
+    subprocess.run(["mount", "--bind", resolver, "/etc/resolv.conf"], check=True)
+    with stubs.serve(stubs.S3()) as port:
+        finds_all(look(bench, "s3://bucket", S3_SECRET, "--store-endpoint", f"http://store.test:{port}"))
+    return f"found after {next(queries)} queries"
 
 
 def connections_end_without_a_word(bench: Any) -> str:
@@ -342,6 +357,7 @@ CASES: dict[str, Callable[[Any], str]] = {
     "proxys-refusal-is-not-the-stores": a_proxys_refusal_is_not_the_stores,
     "range-in-no-proxy": a_range_in_no_proxy_counts,
     "dead-address": a_dead_address_costs_a_moment,
+    "short-dns-outage": a_retry_asks_the_name_server_again,
     "connections-end-without-a-word": connections_end_without_a_word,
     "names-in-any-case": names_match_in_any_case,
     "no-tls": who_speaks_no_tls_is_told_from_who_is_not_there,

@@ -6,11 +6,9 @@ import json
 import os
 import shutil
 import socket
-import struct
 import subprocess
-import threading
 
-from etcdlab import check, versions
+from etcdlab import check, dns, namespaces, versions
 from lab import write_file
 from node_scenes import zero_leaf
 from place_scenes import diagnosis_of
@@ -24,45 +22,61 @@ def is_usual(version):
     return version == versions.newest_up_to("3.6")
 
 
-def name_server(address, delay, knows_names=True):
-    """Resolves mN.lab.test to 127.0.0.N after `delay` seconds."""
-    server = socket.socket(type=socket.SOCK_DGRAM)
-    server.bind((address, 53))
+def name_server(address, delay=0, network="127.0.0."):
+    """Resolves mN.lab.test to address N of the network, and returns its line for resolv.conf."""
+    return dns.serve(address, lambda name: [network + name[1]] if name[2:] == ".lab.test" else [], delay)
 
-    def serve():
-        while True:
-            query, client = server.recvfrom(512)
-            question = query[12:query.index(0, 12) + 5]
-            has_answer = knows_names and question[3:] == b"\3lab\4test\0\0\1\0\1"
-            reply = query[:2] + struct.pack(">5H", 0x8580 if knows_names else 0x8583, 1, has_answer, 0, 0) + question
-            if has_answer:
-                reply += struct.pack(">HHHIH4B", 0xC00C, 1, 1, 60, 4, 127, 0, 0, int(question[2:3]))
-            timer = threading.Timer(delay, server.sendto, (reply, client))
-            timer.daemon = True
-            timer.start()
 
-    threading.Thread(target=serve, daemon=True).start()
-    return "nameserver %s\n" % address
+def start_named_members(lab, domain):
+    """Returns m1. Its peers are listed by their host names."""
+    own, *others = lab.start(3)
+    for member in others:
+        update = {"ID": member.id(), "peerURLs": ["http://%s%s:2380" % (member.name, domain)]}
+        own.client.call("/v3/cluster/member/update", update)
+    return own
 
 
 @scene(only=is_usual)
 def slow_name_servers(lab):
-    working, silent, slow = name_server("127.0.1.1", 0), name_server("127.0.1.2", 3600), name_server("127.0.1.3", 3)
-    public = name_server("127.0.1.4", 0, knows_names=False)
+    working, silent, slow = name_server("127.0.1.1"), name_server("127.0.1.2", 3600), name_server("127.0.1.3", 3)
+    public = name_server("127.0.1.4", network="127.0.2.")
     os.remove("/etc/resolv.conf")
     write_file("/etc/resolv.conf", working)
-    own, *others = lab.start(3)
-    for member in others:
-        update = {"ID": member.id(), "peerURLs": ["http://%s.lab.test:2380" % member.name]}
-        own.client.call("/v3/cluster/member/update", update)
+    own = start_named_members(lab, ".lab.test")
     own.stop()
     for servers in (silent + working, slow + public):
         write_file("/etc/resolv.conf", servers)
         error = lab.rescue.run("apply", own.data, "--yes", "--json").json().get("error", {})
         check(error.get("code") == "members-answer", "with %r, apply gives %s" % (servers, error))
-    write_file("/etc/resolv.conf", silent)
+    write_file("/etc/resolv.conf", silent + "options timeout:1\n")
     diagnosis = lab.rescue.run("diagnose", own.data, "--json").json()["diagnosis"]
     check("does not resolve" in diagnosis["cluster"] and diagnosis["causes"][0]["cure"] != "apply", str(diagnosis))
+
+
+@scene(only=is_usual)
+def short_member_names(lab):
+    """Only the domain of the host name completes the names, and resolv.conf is an absolute link."""
+    namespaces.unshare(namespaces.UTS)
+    socket.sethostname("m1.lab.test")
+    write_file("/etc/resolver/resolv.conf", name_server("127.0.1.1"))
+    os.remove("/etc/resolv.conf")
+    os.symlink("/etc/resolver/resolv.conf", "/etc/resolv.conf")
+    own = start_named_members(lab, "")
+
+    container = ["unshare", "--mount", "--uts", "sh", "-ec", 'hostname other; mount -t tmpfs none /etc/resolver; "$@"', "sh"]
+    done = subprocess.run([*container, lab.program, "diagnose", own.data, "--json"], capture_output=True, check=False)
+    diagnosis = json.loads(done.stdout)["diagnosis"]
+    check(diagnosis["cause"] == "healthy", "from a container: %s" % diagnosis)
+
+    own.stop()
+    error = lab.rescue.run("apply", own.data, "--yes", "--json").json().get("error", {})
+    check(error.get("code") == "members-answer", "beside a serving cluster, apply gives %s" % error)
+
+    for member in lab.members[1:]:
+        member.kill()
+    write_file("/etc/resolv.conf", dns.serve("127.0.1.2", lambda name: []))
+    done = lab.rescue.run("apply", own.data, "--yes")
+    check(done.status == 0, "lost members without names stop a script: " + done.describe())
 
 
 @scene(only=is_usual)
