@@ -106,10 +106,10 @@ def a_dead_address_costs_a_moment(bench: Any) -> str:
 
 
 def a_retry_asks_the_name_server_again(bench: Any) -> str:
-    """The name server ignores both queries of the first lookup."""
+    """The name server ignores six queries, so the first lookups time out."""
     stubs.alone(bench)
     queries = itertools.count()
-    server = dns.serve("127.0.1.1", lambda name: ["127.0.0.1"] if next(queries) >= 2 else None)
+    server = dns.serve("127.0.1.1", lambda name: ["127.0.0.1"] if next(queries) >= 6 else None)
     # The search domain is invalid, so that a lookup asks for only one name on any machine.
     resolver = write(bench, "resolv.conf", server + "search in..valid\noptions timeout:1 attempts:1\n")
     subprocess.run(["mount", "--bind", resolver, "/etc/resolv.conf"], check=True)

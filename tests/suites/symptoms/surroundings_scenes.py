@@ -28,11 +28,14 @@ def name_server(address, delay=0, network="127.0.0."):
 
 
 def start_named_members(lab, domain):
-    """Returns m1. Its peers are listed by their host names."""
-    own, *others = lab.start(3)
+    """Returns m1. Neither its data nor its flags have an IP address of another member."""
+    own, *others = lab.create_members(3)
+    lab.flags["initial-cluster"] = "m1=" + own.peer_url
     for member in others:
-        update = {"ID": member.id(), "peerURLs": ["http://%s%s:2380" % (member.name, domain)]}
-        own.client.call("/v3/cluster/member/update", update)
+        origin = "http://" + member.name + domain
+        member.flags.update({"initial-advertise-peer-urls": origin + ":2380", "advertise-client-urls": origin + ":2379"})
+        lab.flags["initial-cluster"] += ",%s=%s:2380" % (member.name, origin)
+    lab.start(3)
     return own
 
 
