@@ -13,6 +13,7 @@ NUMBER = re.compile(r"\d+\. +")
 PLACE = re.compile(r"(?:here|(?P<there>there)|(?P<healthy>on a healthy member)"
                    r"|on (?P<machine>\S+)): +")
 HEADLINE = ""  # the label of lines that have none
+REFUSED = (2, 6, 7)  # exit codes of a command that has changed nothing
 
 
 def without_number(item):
@@ -34,6 +35,20 @@ def bare(item):
 def verb_of(command):
     """Returns the name of the etcd-rescue command, or "" for any other text."""
     return command.split()[1] if command.startswith("etcd-rescue ") else ""
+
+
+def only_reads(command):
+    return (verb_of(command) in ("plan", "compare", "snapshot", "diagnose")
+            or command.startswith(("du ", "tail ", "cat ")))
+
+
+def find_named(machines, text):
+    """Returns the machines that the text names, in its order."""
+    def position(machine):
+        words = (machine.name, machine.address, machine.supervisor.member_name)
+        found = re.search(rf"\b({'|'.join(map(re.escape, words))})\b", text)
+        return found.start() if found else None
+    return sorted((each for each in machines if position(each) is not None), key=position)
 
 
 def _continues(item, previous_line, text):

@@ -1,7 +1,9 @@
 """The cluster's clients. They write to every cluster that has a leader, and record each change."""
 
 import dataclasses
+import random
 import re
+import threading
 
 from etcdlab.gateway import encode, put_request
 
@@ -17,6 +19,7 @@ class Change:
     value: str | None  # None for a deletion
     trace: str  # a disk that has these bytes has the change
     leader: str  # the name of the machine that received the request
+    is_background: bool = False  # sent by traffic.py
 
 
 class Clients:
@@ -28,6 +31,12 @@ class Clients:
         self.founding_probes = 0  # the lab's own writes before the first request
         self.attempted = []  # oldest first; a request that failed may still have taken effect
         self.acknowledged = []  # oldest first
+        self._turn = threading.RLock()  # Requests take turns, so that their serials are in order.
+        self._background_keys = {}  # the key of each background request, by leader
+
+    def paused(self):
+        """Returns a context in which no other thread sends a request."""
+        return self._turn
 
     def write(self, count):
         """Sends `count` requests to each leader. Returns the number that accepted them all."""
@@ -42,6 +51,18 @@ class Clients:
         """Returns whether the machine's cluster accepted all of `count` requests."""
         return all(self._request(machine, number) for number in range(count))
 
+    def write_in_background(self, leader, connection):
+        """Creates, updates or replaces a key. Touching the other keys would hide their loss."""
+        with self._turn:
+            earlier = self._background_keys.setdefault(leader, [])
+            key, value = self._next_record(random.Random(self.serial))
+            if len(earlier) % 3 == 1:
+                key = earlier[-1]
+            deleted = earlier[-1] if self._do_delete and len(earlier) % 3 == 2 else None
+            earlier.append(key)
+            self._send(connection, Change(self.serial, key, value, value, leader.name, True),
+                       deleted)
+
     def delete(self, leader, key):
         """Returns whether the deletion was acknowledged."""
         return self._request(leader, 0, deleted=key)
@@ -53,21 +74,30 @@ class Clients:
         self.acknowledged = sorted(newest.values(), key=lambda change: change.serial)
         self.attempted = list(self.acknowledged)
 
-    def _request(self, leader, number, deleted=None):
+    def _next_record(self, chance):
         self.serial += 1
-        value = f"<{self.serial:05d}:{self._chance.randbytes(120).hex()}>"
-        key = self._existing_key() if number % 5 == 4 else f"{PREFIX}{self.serial:05d}"
-        changes = [Change(self.serial, key, value, value, leader.name)]
-        method, body = "kv/put", put_request(key, value)
-        if self._do_delete and number % 5 == 2:
-            deleted = self._existing_key()
+        return f"{PREFIX}{self.serial:05d}", f"<{self.serial:05d}:{chance.randbytes(120).hex()}>"
+
+    def _request(self, leader, number, deleted=None):
+        with self._turn:
+            key, value = self._next_record(self._chance)
+            if number % 5 == 4:
+                key = self._existing_key()
+            if self._do_delete and number % 5 == 2:
+                deleted = self._existing_key()
+            return self._send(leader.client, Change(self.serial, key, value, value, leader.name),
+                              deleted)
+
+    def _send(self, connection, put, deleted):
+        changes = [put]
+        method, body = "kv/put", put_request(put.key, put.value)
         if deleted:
             # A deletion has no bytes of its own. The put in its transaction shows where it is.
-            changes.append(Change(self.serial, deleted, None, value, leader.name))
+            changes.append(dataclasses.replace(put, key=deleted, value=None))
             method, body = "kv/txn", {"success": [
                 {"request_delete_range": {"key": encode(deleted)}}, {"request_put": body}]}
         self.attempted += changes
-        if leader.client.ask(method, body) is None:
+        if connection.ask(method, body) is None:
             return False
         self.acknowledged += changes
         return True

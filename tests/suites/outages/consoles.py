@@ -4,9 +4,12 @@ import dataclasses
 import re
 import time
 
+import hours
 from etcdlab import recording
 from faults import has_leader, junk, remove_force_flag
+from judge import Watch
 from meanwhile import Undisturbed
+from referee import Referee
 from terminal import Terminal
 
 CRASH_SECONDS = 2  # An etcd that cannot start has exited by then.
@@ -28,6 +31,7 @@ class Record:
     applied: list = dataclasses.field(default_factory=list)  # machines where apply succeeded
     restored: list = dataclasses.field(default_factory=list)  # the same, from the backup
     consents: list = dataclasses.field(default_factory=list)  # (verb, machine) of accepted losses
+    serial_at_consent: int = 0  # of the last request before the first of those
     failed: list = dataclasses.field(default_factory=list)  # commands that offered no way on
     unasked: list = dataclasses.field(default_factory=list)  # `next` lines with an --accept option
     unclear: list = dataclasses.field(default_factory=list)  # instructions that were not understood
@@ -40,6 +44,7 @@ class Dialogue:
     """What became of a command that may have asked for confirmation."""
     status: int = 0
     output: str = ""  # after the prompt
+    preview: str = ""  # the output up to the prompt
     word: str = ""  # with which the operator confirmed
     states_loss: bool = False  # in the prompt that the operator confirmed
     decision: object = None  # the state of the disks at the confirmation
@@ -47,26 +52,31 @@ class Dialogue:
 
 
 class Consoles:
-    def __init__(self, rack, watch, play, meanwhile=Undisturbed()):
-        """`watch.look` is told of everything that may have changed the cluster.
-
-        `play` receives what the program has observed, if the program is the recorder.
-        """
-        self._play = play
+    def __init__(self, rack, clients, marks, play, meanwhile=Undisturbed()):
+        """`play` receives what the program has observed, if the program is the recorder."""
+        self._clients, self._play = clients, play
+        self.referee = Referee(rack, clients, marks)
+        self.are_returns_late = False  # Hours pass before the next machine returns with its data.
         self.rack, self.record, self.meanwhile = rack, Record(), meanwhile
         self.is_diagnosis_outdated = False  # by something that has happened since
         self._is_step_outdated = False  # etcd-rescue has not looked again since then
         self.tried_to_start = set()
         self.newcomer = None  # the machine that has returned last, until it is a member again
         self.last_output = ""  # of the last command that printed something
-        self._watch = watch
+        self.watch = Watch(clients)  # is told of everything that may have changed the cluster
         self._functions = {}  # the definition of a shell function for etcdctl, by machine
-        self.serves = watch.look()
+        self.serves = self.watch.look()
+
+    def _begin(self, machine, command):
+        self.record.commands += 1
+        if not self.record.consents:
+            self.record.serial_at_consent = self._clients.serial
+        self.referee.before_command(machine, command)
 
     def type(self, machine, command):
         """Returns the exit status and the output."""
-        self.record.commands += 1
-        start = time.monotonic()
+        self._begin(machine, command)
+        start, as_printed = time.monotonic(), command
         if command.startswith("etcd-rescue "):
             self._is_step_outdated = False
         if not machine.supervisor.has_shell:
@@ -83,16 +93,19 @@ class Consoles:
         shown = "(JSON)\n" if "--json" in command and " > " not in command else output
         seconds = time.monotonic() - start
         print(f"\n{machine.name}# {command}\n{shown}[exit {status}, {seconds:.1f} s]")
+        self.referee.after_command(machine, as_printed, status, output, self.serves)
         return status, output
 
     def converse(self, machine, verb, command, is_true):
         """Types a command at a terminal, and confirms if `is_true(question)` or without one."""
-        self.record.commands += 1
+        self._begin(machine, command)
         self._is_step_outdated = False
         start, terminal, dialogue = time.monotonic(), Terminal(machine, command), Dialogue()
         text, prompt = terminal.read_until(PROMPT)
         print(f"\n{machine.name}# {command}\n{text}", end="")
         if prompt:
+            dialogue.preview = text + "\n"
+            self.referee.review(machine, command, text, self.serves)
             # The operator answers by what was true when the prompt appeared.
             if not prompt["question"] or is_true(prompt["question"]):
                 self.reach(f"{verb}-prompt", machine, terminal)
@@ -112,17 +125,20 @@ class Consoles:
         dialogue.output = text + rest
         dialogue.was_abandoned = terminal.was_interrupted or bool(prompt and not dialogue.word)
         print(f"{rest}[exit {dialogue.status}, {time.monotonic() - start:.1f} s]")
+        self.referee.after_command(machine, command, dialogue.status, dialogue.output, self.serves)
         return dialogue
 
     def reach(self, moment, machine, terminal=None):
         """Lets the plan's events for this moment happen, of which the operator knows nothing."""
-        if not self.meanwhile.reach(moment, machine, terminal):
-            return
+        with self._clients.paused():
+            if not self.meanwhile.reach(moment, machine, terminal):
+                return
+        self.referee.trail.restart()
         self.is_diagnosis_outdated = self._is_step_outdated = True
         self.tried_to_start.clear()
         if self.newcomer and not self.newcomer.is_on:
             self.newcomer = None
-        self.serves = self._watch.look()
+        self.serves = self.watch.look()
 
     def define_function(self, machine, definition):
         self.by_hand(machine, definition)
@@ -130,14 +146,16 @@ class Consoles:
 
     def by_hand(self, machine, description):
         """Records an action that is no command line."""
+        self.referee.trail.restart()
         self.record.commands += 1
         print(f"\n== {machine.name}: {description}")
 
     def let_settle(self, advised_action=""):
         """Follows every action that may have changed something."""
+        self.referee.trail.restart()
         self.rack.settle()
         served = self.serves
-        self.serves = self._watch.look("" if self._is_step_outdated else advised_action)
+        self.serves = self.watch.look("" if self._is_step_outdated else advised_action)
         if self.serves and not served and self.meanwhile.is_due("serving"):
             for leader in self.rack.leaders()[:1]:
                 self.reach("serving", leader)
@@ -152,12 +170,16 @@ class Consoles:
             return
         self.newcomer = gone[0]
         has_data = any(self.newcomer.data.glob("member/*"))
+        if has_data and self.are_returns_late:
+            self.are_returns_late = False
+            hours.let_pass(self.rack, self._clients)
         print(f"\n== {self.newcomer.name} returns "
               + ("with its data" if has_data else "as an empty machine"))
         self.newcomer.supervisor.set_wanted(starts_etcd)
-        self.newcomer.power_on()
         # No advice caused what the machine does by itself, but the advice has to cure it.
-        self.let_settle()
+        with self._clients.paused():
+            self.newcomer.power_on()
+            self.let_settle()
 
     def start_etcd(self, machines):
         """Returns whether one of the machines that had no working etcd has one now."""

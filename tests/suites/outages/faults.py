@@ -13,6 +13,7 @@ from etcdlab.platforms.base import Platform
 from etcdlab.supervisors import DATA
 from etcdlab.waiting import wait_until
 from judge import traces_in
+from marks import Marks
 from plans import PARTITIONS, RESTORES
 
 ONLINE = {"removed", "voter-added", "learner-added", "nospace", "hung", "elected", "compacted"}
@@ -143,10 +144,17 @@ class Faults:
         self._gone = set()
         self._added = 0
         self.restore = None  # a deliberate one
+        self.marks = Marks()
 
     def inject(self, event):
         """Returns whether the event had an effect."""
         faults = [(fault.name, self._rack.find(fault.member)) for fault in event]
+        has_struck = self._strike(faults)
+        for name, machine in faults if has_struck else []:
+            self.marks.note_fault(name, machine)
+        return has_struck
+
+    def _strike(self, faults):
         name, machine = faults[0]
         self._commit_databases()
         if name in PARTITIONS:

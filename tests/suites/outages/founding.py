@@ -2,6 +2,7 @@
 
 import shutil
 
+import leftovers
 from etcdlab import LabError, aging, check, folder, versions
 from etcdlab.machines import initial_cluster, shell
 from etcdlab.waiting import wait_until
@@ -116,6 +117,12 @@ def _count_probes(machine, clients):
     return bool(status)
 
 
+def _write_and_commit(rack, clients, count):
+    wait_until("writes", lambda: clients.write(count))
+    wait_until("commits", lambda: all(each.client.accepts("probe") and each.client.has_committed()
+                                      for each in rack.machines))
+
+
 def found_cluster(plan, rack, clients, chance):
     if plan.history != "full":
         rack.flags["snapshot-count"] = aging.SNAPSHOT_COUNT if plan.history == "aged" else 25
@@ -125,11 +132,13 @@ def found_cluster(plan, rack, clients, chance):
     leader = chance.choice(rack.machines)
     make_leader(leader)
     wait_until("a status", lambda: _count_probes(rack.machines[0], clients))
+    if plan.leftovers:
+        _write_and_commit(rack, clients, 15)
+    for word, name in plan.leftovers:
+        leftovers.leave(rack.find(name), word)
     if plan.history == "aged":
         _age(leader, clients)
-    wait_until("writes", lambda: clients.write(40))
-    wait_until("commits", lambda: all(each.client.accepts("probe") and each.client.has_committed()
-                                      for each in rack.machines))
+    _write_and_commit(rack, clients, 40)
     for machine in map(rack.find, plan.members_with("rollback", "restored")):
         folder.copy_folder(machine.data / "member", earlier_copy(machine))
     if plan.has_backup:

@@ -78,13 +78,23 @@ class Arrival:
     serves: bool
 
 
-def traces_in(files, clients):
-    """Returns the traces of the acknowledged changes whose bytes are in one of the files."""
+def data_files(member):
+    """Returns the databases and the WAL segments in a member directory."""
+    return [*member.glob("snap/*db"), *member.glob("wal/*.wal")]
+
+
+def values_in(files):
+    """Returns the clients' values whose bytes are in one of the files."""
     found = set()
     for file in files:
         with contextlib.suppress(FileNotFoundError):  # A running program may have moved it.
             found.update(trace.decode() for trace in VALUE.findall(used_part(file)))
-    return found & {change.trace for change in clients.acknowledged}
+    return found
+
+
+def traces_in(files, clients):
+    """Returns the traces of the acknowledged changes whose bytes are in one of the files."""
+    return values_in(files) & {change.trace for change in clients.acknowledged}
 
 
 def record_arrival(rack, clients, backup, restored):
@@ -152,7 +162,10 @@ def judge_loss(arrival, clients, record, served):
                 if change.trace in recoverable or change.serial > arrival.serial}.values()
     lost = find_lost(expected, clients.attempted, served)
     earlier = {change for change in expected if change.trace in recoverable}
-    better = _better_disks(arrival, record, earlier, earlier - lost)
+    # The side that serves gains writes until the operator decides, and the advice may count them.
+    gained = {change for change in expected
+              if change.is_background and change.serial <= record.serial_at_consent}
+    better = _better_disks(arrival, record, earlier, (earlier | gained) - lost)
     # An operator who restores a backup knows that later changes are lost.
     is_after_backup = not any(change.trace in arrival.backup for change in lost)
     apply_stated_it = ((record.restored and is_after_backup)

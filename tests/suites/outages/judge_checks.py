@@ -2,6 +2,7 @@
 
 import types
 
+import advice_checks
 import restores
 import timeline_checks
 from clients import Change
@@ -82,7 +83,20 @@ def _check_deliberate_restores():
         check(loss == expected, f"restore {number}: the loss is {loss}, not {expected}")
 
 
+def _check_background_writes():
+    """The stale side may be kept if it has gained enough writes before the operator's consent."""
+    later = [Change(serial, *[str(serial)] * 3, "m1", is_background=True) for serial in (5, 6, 7)]
+    clients = types.SimpleNamespace(attempted=CHANGES + later, acknowledged=CHANGES + later)
+    arrival = Arrival({"m1": STALE, "m2": COMPLETE}, BACKUP, len(CHANGES), serves=True)
+    served = OLD_KEYS | {change.key: change.value for change in later}
+    for serial, expected in ((4, "needless"), (7, "consented")):
+        record = Record(consents=[("rejoin", "m2")], serial_at_consent=serial)
+        loss = judge_loss(arrival, clients, record, served)["loss"]
+        check(loss == expected, f"consent at request {serial}: the loss is {loss}, not {expected}")
+
+
 def run(bench):
+    _check_background_writes()
     _check_deliberate_restores()
     clients = types.SimpleNamespace(attempted=CHANGES, acknowledged=CHANGES)
     for number, (first, second, record, served, expected) in enumerate(RESCUES, 1):
@@ -95,4 +109,5 @@ def run(bench):
         check(loss == expected, f"outage {number}: the loss is {loss}, not {expected}")
     interrupted = timeline_checks.run(bench)
     return (f"{len(RESCUES)} rescues, {len(OUTAGES)} outages without one, "
-            f"{len(DELIBERATE_RESTORES)} deliberate restores, {interrupted}")
+            f"{len(DELIBERATE_RESTORES)} deliberate restores, {interrupted}, "
+            f"{advice_checks.run()}")

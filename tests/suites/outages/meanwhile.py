@@ -1,5 +1,6 @@
 """Makes the events of an outage happen: before the operator arrives, and during the rescue."""
 
+import hours
 import plans
 from faults import POWER_CUTS, Faults
 from timeline import Decision, Timeline
@@ -41,14 +42,17 @@ class Meanwhile(Undisturbed):
     def __init__(self, rack, clients, chance, outage, backup):
         self._rack, self._clients = rack, clients
         self._faults = Faults(rack, clients, chance)
+        self.marks = self._faults.marks
         self._pending = dict(outage.interruptions)
         self.timeline = Timeline(rack, clients, backup)
         self.interruptions = []
         self.struck = 0  # events that had an effect
 
-    def begin(self, events):
+    def begin(self, events, do_hours_pass):
         for event in events:
             self._strike(event)
+        if do_hours_pass:
+            hours.let_pass(self._rack, self._clients)
         self._faults.wake_up()
 
     def is_due(self, moment):

@@ -1,16 +1,19 @@
 """One round: a healthy cluster, the faults of a plan, the operator's rescue, and its result."""
 
+import contextlib
 import dataclasses
 import random
 import re
 import time
 
 import founding
+import hours
 import judge
 import plans
 import restores
 import results
 import timeline
+import traffic
 from clients import Clients
 from consoles import Consoles
 from etcdlab import LabError, platforms, recording, versions
@@ -37,6 +40,8 @@ def _inject_events(plan, faults, rack, clients):
         rack.settle(4)
         print(f"== {plans.describe(event)}{'' if has_struck else ' had no effect'}; "
               f"then {clients.write(15)} cluster(s) accepted writes")
+    if plan.do_hours_pass:
+        hours.let_pass(rack, clients)
     faults.wake_up()
     return struck
 
@@ -50,10 +55,12 @@ def _print_last_log_lines(rack):
             print(f"== log of {machine.name}: {last[:300]}")
 
 
-def _rescue(consoles, watch, operator, most_steps):
+def _rescue(plan, clients, consoles, operator, most_steps):
     """Returns what etcd serves after the rescue, and the result without the loss."""
-    rack, record = consoles.rack, consoles.record
-    record.end = operator.rescue(most_steps)
+    rack, record, watch = consoles.rack, consoles.record, consoles.watch
+    consoles.are_returns_late = plan.do_hours_pass
+    with traffic.flowing(rack, clients) if plan.has_traffic else contextlib.nullcontext():
+        record.end = operator.rescue(most_steps)
     converged = record.end == "all healthy" and judge.becomes_whole(rack)
     is_split = not converged and watch.count() > 1
     if not converged:
@@ -61,7 +68,7 @@ def _rescue(consoles, watch, operator, most_steps):
         _print_last_log_lines(rack)
     return judge.read_served(rack, expects_leader=converged), {
         "converged": converged, "second_cluster": watch.second_cluster, "is_split": is_split,
-        **dataclasses.asdict(record)}
+        **consoles.referee.findings, **dataclasses.asdict(record)}
 
 
 def _play_undisturbed(rack, plan, clients, chance, backup, recorded):
@@ -73,10 +80,9 @@ def _play_undisturbed(rack, plan, clients, chance, backup, recorded):
     print(f"== of {len({change.trace for change in clients.acknowledged})} acknowledged requests, "
           f"the disks have {counts}, and the backup has {len(arrival.backup)}")
 
-    watch = judge.Watch(clients)
-    consoles = Consoles(rack, watch, recorded)
+    consoles = Consoles(rack, clients, faults.marks, recorded)
     operator = Operator(consoles, chance, outage.visits, backup)
-    served, result = _rescue(consoles, watch, operator, 12 if plan.size < 5 else 14)
+    served, result = _rescue(plan, clients, consoles, operator, 12 if plan.size < 5 else 14)
     if faults.restore:
         loss = restores.judge_loss(faults.restore, clients, consoles.record, served)
     else:
@@ -84,16 +90,15 @@ def _play_undisturbed(rack, plan, clients, chance, backup, recorded):
     return {"faults": struck, **result, **loss}
 
 
-def _play_interrupted(rack, outage, clients, chance, backup, recorded):
+def _play_interrupted(rack, plan, outage, clients, chance, backup, recorded):
     """Returns what etcd serves after one outage of an eventful plan, and the result."""
     meanwhile = Meanwhile(rack, clients, chance, outage, backup)
-    meanwhile.begin(outage.events)
+    meanwhile.begin(outage.events, plan.do_hours_pass)
     print("== of the acknowledged requests, " + meanwhile.timeline.describe())
 
-    watch = judge.Watch(clients)
-    consoles = Consoles(rack, watch, recorded, meanwhile)
+    consoles = Consoles(rack, clients, meanwhile.marks, recorded, meanwhile)
     operator = Operator(consoles, chance, outage.visits, backup)
-    served, result = _rescue(consoles, watch, operator, EVENTFUL_STEPS)
+    served, result = _rescue(plan, clients, consoles, operator, EVENTFUL_STEPS)
     loss = timeline.judge_loss(meanwhile.timeline.history, clients, served,
                                meanwhile.timeline.copies())
     print(f"\n== the judge: {loss}")
@@ -116,7 +121,7 @@ def _survives_reboot(rack, clients, chance, served):
 def _play_eventful(rack, plan, clients, chance, backup, recorded):
     """Plays the outages until one ends badly."""
     first, *later = plan.outages
-    served, result = _play_interrupted(rack, first, clients, chance, backup, recorded)
+    served, result = _play_interrupted(rack, plan, first, clients, chance, backup, recorded)
     for outage in later:
         if results.verdict(result) != results.GOOD or not result["converged"]:
             break
@@ -125,7 +130,8 @@ def _play_eventful(rack, plan, clients, chance, backup, recorded):
         if outage.events:
             clients.forget_all_but(served)
             wait_until("writes", lambda: clients.write(15))
-            served, following = _play_interrupted(rack, outage, clients, chance, backup, recorded)
+            served, following = _play_interrupted(rack, plan, outage, clients, chance, backup,
+                                                  recorded)
             result = results.combine(result, following)
     return result
 

@@ -68,6 +68,8 @@ class Operator:
             self._queue.remove(machine)
             self._queue.append(machine)
             self._seen.add(machine)
+            if machine is not sent_to:
+                self._consoles.referee.trail.restart()
             command = self._steps.with_endpoints.pop(machine, "etcd-rescue diagnose")
             status, output = self._consoles.type(machine, command)
             self._consoles.is_diagnosis_outdated = False

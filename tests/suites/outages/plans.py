@@ -5,13 +5,17 @@ import dataclasses
 import random
 
 import eventful_plans
+import leftovers
 
 DAMAGE = ["page", "db-truncated", "db-empty", "db-missing", "wal-tail", "wal-torn", "wal-missing",
           "snap-missing"]
 PARTITIONS = ["cut", "blocked"]
 RESTORES = ["apply-from", "etcdutl-restore"]
 HISTORIES = {"aged": 17, "full": 1, "snap": 1, "short": 1}
-SHARE_OF_RESTORES, SHARE_OF_QUIET = 0.2, 0.75  # of the rounds on kubeadm and systemd
+SHARE_OF_RESTORES, SHARE_OF_QUIET = 0.2, 0.2  # of the rounds on kubeadm and systemd
+SHARE_OF_LEFTOVERS = 0.4  # of the same rounds
+SHARE_OF_HOURS = 0.7  # of the rounds that are not quiet, all of which have traffic
+OPTIONS = ("deletions", "backup", "quiet", "traffic", "hours")
 WEIGHTS = {
     **dict.fromkeys(DAMAGE, 2), "gone": 7, "stopped": 4, "asleep": 3, "emptied": 4, "rollback": 3,
     "removed": 2, "voter-added": 2, "learner-added": 2, "nospace": 3, "disk-full": 2,
@@ -65,6 +69,9 @@ class Plan:
     has_deletions: bool
     has_backup: bool
     is_quiet: bool  # No client writes after the last fault.
+    has_traffic: bool
+    do_hours_pass: bool
+    leftovers: list  # pairs of a word in leftovers.BY_WORD and a member
     outages: list  # with a reboot of all machines between them
 
     def is_eventful(self):
@@ -81,21 +88,25 @@ class Plan:
 
 def parse(text):
     kind, series, size, history, *words = text.split()
-    outages = [Outage()]
+    outages, left = [Outage()], []
     for word in words:
         outage = outages[-1]
         if word == "then":
             outages.append(Outage())
         elif word.startswith("visit:"):
             outage.visits += word.removeprefix("visit:").split(",")
-        elif word not in ("deletions", "backup", "quiet"):
+        elif word.partition(":")[0] in leftovers.BY_WORD:
+            left.append(tuple(word.split(":")))
+        elif word not in OPTIONS:
             moment, _, event = word.rpartition("/")
             if moment and (moment not in MOMENTS or "then" not in words):
                 raise ValueError(f"{word} needs one of {MOMENTS}, and a plan with `then`")
             events = outage.interruptions.setdefault(moment, []) if moment else outage.events
             events.append([Fault(*part.split(":")) for part in event.split("+")])
     plan = Plan(kind, series, int(size), history, "deletions" in words, "backup" in words,
-                "quiet" in words, outages)
+                "quiet" in words, "traffic" in words, "hours" in words, left, outages)
+    if plan.is_quiet and (plan.has_traffic or plan.do_hours_pass):
+        raise ValueError("a plan with `quiet` can have neither `traffic` nor `hours`")
     if plan.is_eventful() and (plan.is_quiet or plan.members_with(*RESTORES)):
         raise ValueError("a plan with `then` can have neither `quiet` nor a deliberate restore")
     if plan.members_with(*RESTORES) and not plan.has_backup:
@@ -173,10 +184,7 @@ def _draw_kind_and_series(chance, seed):
     return kind, chance.choice(PLATFORMS[kind].series)
 
 
-def draw(seed):
-    """Returns the text of a plan with one to three events, or of an eventful one."""
-    if seed >= eventful_plans.FIRST_SEED:
-        return eventful_plans.draw(seed)
+def _draw_undisturbed(seed):
     chance = random.Random(seed)
     kind, series = _draw_kind_and_series(chance, seed)
     size = chance.choices([1, 3, 5], [1, 7, 2])[0]
@@ -192,3 +200,19 @@ def draw(seed):
     is_quiet = kind not in PLATFORMS and chance.random() < SHARE_OF_QUIET
     options = ["quiet"] * is_quiet + ["deletions"] * has_deletions + ["backup"] * has_backup
     return " ".join([kind, series, str(size), history, *options, *map(describe, events)])
+
+
+def _draw_circumstances(chance, plan):
+    words = [] if plan.is_quiet else ["traffic"] + ["hours"] * (chance.random() < SHARE_OF_HOURS)
+    if plan.kind not in PLATFORMS and chance.random() < SHARE_OF_LEFTOVERS:
+        numbers = sorted(chance.sample(range(1, plan.size + 1), chance.randint(1, plan.size)))
+        words += [f"{chance.choice(list(leftovers.BY_WORD))}:m{number}" for number in numbers]
+    return words
+
+
+def draw(seed):
+    """Returns the text of a plan with one to three events, or of an eventful one."""
+    is_eventful = seed >= eventful_plans.FIRST_SEED
+    text = eventful_plans.draw(seed) if is_eventful else _draw_undisturbed(seed)
+    *cluster, rest = text.split(maxsplit=4)
+    return " ".join([*cluster, *_draw_circumstances(random.Random(text), parse(text)), rest])

@@ -6,6 +6,7 @@ from etcdlab.platforms.stand_ins import NOT_SIMULATED
 
 GOOD = "good"
 WRONG_LOSSES = ("needless", "stated too late", "unstated", "restore undone")
+FINDINGS = NEEDLESS_ALARM, CIRCLE, HARMFUL_ADVICE = "needless alarm", "circle", "harmful advice"
 
 
 def verdict(result):
@@ -14,7 +15,7 @@ def verdict(result):
         return "BROKEN: " + " ".join(result["broken"].split())
     if unknown := [each for each in result["failed"] if NOT_SIMULATED in each]:
         return "BROKEN: " + unknown[0]
-    faults = []
+    faults = [f"{kind} ({result[kind][0]})" for kind in FINDINGS if result[kind]]
     if result["loss"] in WRONG_LOSSES:
         faults.append(f"{result['lost']} of {result['of']} keys are wrong (loss: {result['loss']})")
         if result["came_back"]:
@@ -47,12 +48,17 @@ def _has_loss(loss):
     return lambda result: result["loss"] == loss
 
 
+def _has_finding(kind):
+    return lambda result: bool(result[kind])
+
+
 COLUMNS = {
     "rounds": lambda result: True,
     "converged": lambda result: result["converged"],
     "lossless": _has_loss("none"),
     "both": lambda result: result["converged"] and result["loss"] == "none",
     **{loss: _has_loss(loss) for loss in ("consented", *WRONG_LOSSES, "nothing served")},
+    **{kind: _has_finding(kind) for kind in FINDINGS},
     "second cluster": lambda result: bool(result["second_cluster"]),
     "overlooked cluster": lambda result: bool(result.get("is_split")),
     "bad reboot": lambda result: bool(result.get("fails_at_reboot")),
@@ -85,13 +91,13 @@ def _first_interruption(result):
 def table(results):
     """Returns Markdown tables by faults and by kind of node, and a line for each bad round."""
     judged = [each for each in results if not verdict(each).startswith("BROKEN")
-              and each["faults"] and each["loss"] != "no data left"]
+              and (each["faults"] and each["loss"] != "no data left" or verdict(each) != GOOD)]
     lines = _table_by("faults", lambda result: result["faults"], judged)
     lines += _table_by("kind", lambda result: result["plan"].split()[0], judged)
     if any("interruptions" in each for each in judged):
         lines += _table_by("first interruption", _first_interruption, judged)
     lines += [f"Not counted: {len(results) - len(judged)} rounds in which the lab failed, "
-              "no fault took effect, or no data was left."]
+              "or which were good because no fault took effect or no data was left."]
     for result in sorted(results, key=lambda result: result["seed"]):
         if verdict(result) != GOOD:
             lines.append(f"{result['seed']} [{result['plan']}] {verdict(result)}")

@@ -4,14 +4,15 @@ import itertools
 import re
 import shutil
 
-from answers import COMMAND, PLACE, PROGRAMS, Answer, bare, is_placed, verb_of, without_number
+from advice import notes_possible_loss
+from answers import (COMMAND, PLACE, PROGRAMS, REFUSED, Answer, bare, find_named, is_placed,
+                     only_reads, verb_of, without_number)
 from consoles import Dialogue
 from procedures import Procedures
 
 MAX_DEPTH = 5  # of commands that were printed by printed commands
 # These replace the ten minutes that a person would wait.
 REJOIN_SECONDS, ETCDCTL_SECONDS = 25, 10
-REFUSED = (2, 6, 7)  # exit codes of a command that has changed nothing
 BACKUP = "/root/backup.db"
 
 STOP_COMMAND = re.compile(r"systemctl stop etcd|mv /etc/kubernetes/manifests/\S+ /root/")
@@ -64,11 +65,6 @@ def _is_listed(machine, by):
     return any(machine.peer_url in member["peerURLs"] for member in by.client.member_list())
 
 
-def _only_reads(command):
-    return (verb_of(command) in ("plan", "compare", "snapshot", "diagnose")
-            or command.startswith(("du ", "tail ", "cat ")))
-
-
 def _copy(name, source, target):
     if source is not target and target.is_on:
         print(f"\n== {name} is copied from {source.name} to {target.name}")
@@ -90,13 +86,7 @@ class Steps:
         self.with_endpoints = {}  # by machine: a printed diagnose that names the cluster, to be typed next
 
     def named(self, text):
-        """Returns the machines that the text names, in its order."""
-        def position(machine):
-            words = (machine.name, machine.address, machine.supervisor.member_name)
-            found = re.search(rf"\b({'|'.join(map(re.escape, words))})\b", text)
-            return found.start() if found else None
-        return sorted((each for each in self._rack.machines if position(each) is not None),
-                      key=position)
+        return find_named(self._rack.machines, text)
 
     # Whole answers
 
@@ -298,6 +288,7 @@ class Steps:
                 self.with_endpoints[machine] = command
         elif "BACKUP" in command and not self._backup:
             print(f"\n== not typed on {machine.name}, for lack of a backup: {command}")
+            self._consoles.referee.trail.restart()
             return False
         else:
             return self._run(machine, self._fill_in(machine, command))
@@ -335,7 +326,8 @@ class Steps:
         asks_for_consent = verb == "apply" and status in REFUSED
         items = self.choose(machine, answer, asks_for_consent) if verb else []
         self._record_effect(machine, command, dialogue)
-        if verb == "compare" and answer["lost"] and any(map(is_placed, items)):
+        states_loss = answer["lost"] or notes_possible_loss(output)
+        if verb == "compare" and states_loss and any(map(is_placed, items)):
             self._record.consents.append((verb, machine.name))
             consoles.meanwhile.note_stated_plan()
         has_way_on = any(map(verb_of, items)) or (
@@ -345,11 +337,12 @@ class Steps:
             # A step may refuse if the world has changed since it was printed.
             if dialogue.was_abandoned or consoles.is_diagnosis_outdated:
                 self._has_lost_track, self.sent_to = True, machine
+                consoles.referee.trail.restart()
             else:
                 self._record.failed.append(f"{machine.name}# {command}: {_reason(output)}")
         if status == 0 and dialogue.word:
             consoles.reach("after-" + verb, machine)
-        if not _only_reads(command) and not (verb and status in REFUSED):
+        if not only_reads(command) and not (verb and status in REFUSED):
             consoles.let_settle(f"{machine.name}# {command}")
         if self._depth < MAX_DEPTH:
             self._depth += 1
@@ -369,7 +362,8 @@ class Steps:
         # Another member's database is also given with --from, as the base for this member's WAL.
         restores = BACKUP in command
         accepts_loss = (bool(ACCEPTS_LOSS.search(command)) or dialogue.word == "accept-loss"
-                        or dialogue.states_loss)
+                        or dialogue.states_loss
+                        or notes_possible_loss(dialogue.preview + dialogue.output))
         if accepts_loss:
             record.consents.append((verb, machine.name))
         if dialogue.decision:
@@ -380,6 +374,7 @@ class Steps:
         record.repairs += 1
         if verb == "apply":
             record.applied.append(machine.name)
+            self._consoles.referee.marks.note_apply(machine, restores)
             if restores:
                 record.restored.append(machine.name)
             return

@@ -8,6 +8,7 @@ import contextlib
 import dataclasses
 
 from judge import find_lost, traces_in
+from leftovers import is_leftover
 
 LIVE = "member"
 # Directories with a member's files: etcd's own, one that was renamed, and one that rejoin has kept.
@@ -118,6 +119,8 @@ class Timeline:
         found = []
         for machine in self._rack.machines:
             for directory in (each for name in DIRECTORIES for each in machine.data.glob(name)):
+                if is_leftover(directory):
+                    continue
                 in_database = traces_in(directory.glob("snap/*db"), self._clients)
                 in_wal = traces_in(directory.glob("wal/*.wal"), self._clients)
                 if in_database or in_wal:
@@ -160,6 +163,22 @@ def _better_copies(history, lost, kept):
     return sorted(better)
 
 
+def _sent_to_abandoned_cluster(history, changes, served, missing):
+    """Returns the traces of background requests that directly follow a stated loss on one leader.
+
+    A cluster that the operator has given up accepts them until it is stopped.
+    """
+    found, is_abandoned = set(), {}
+    for change in changes:
+        if change.trace in served:
+            is_abandoned[change.leader] = False
+        elif change.is_background and is_abandoned.get(change.leader):
+            found.add(change.trace)
+        elif change.trace in missing:
+            is_abandoned[change.leader] = change.trace in history.stated - history.dropped
+    return found
+
+
 def judge_loss(history, clients, served, copies):
     """`copies` are those that are left at the end."""
     recoverable = list(filter(history.is_recoverable, clients.acknowledged))
@@ -172,12 +191,14 @@ def judge_loss(history, clients, served, copies):
     lost = find_lost(expected, clients.attempted, served)
     missing = {change.trace for change in find_lost(recoverable, clients.attempted, served)}
     kept = {change.trace for change in recoverable} - missing
-    better = _better_copies(history, missing, kept)
+    unavoidable = _sent_to_abandoned_cluster(history, recoverable, set(served.values()), missing)
+    better = _better_copies(history, missing - (unavoidable - history.stated), kept)
+    to_state = {change.trace for change in lost} - unavoidable
     if not lost:
         loss = "none"
-    elif any(change.trace not in history.stated for change in lost):
+    elif to_state - history.stated:
         loss = "unstated"
-    elif any(change.trace in history.dropped for change in lost):
+    elif to_state & history.dropped:
         loss = "stated too late"
     else:
         loss = "needless" if better else "consented"

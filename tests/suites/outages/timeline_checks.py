@@ -14,6 +14,7 @@ def _writes(first, count):
 # Every write has a key of its own. The histories part after COMMON.
 BACKUP, COMMON = _writes(1, 3), _writes(1, 5)
 FEW, MANY, AS_MANY = COMMON | _writes(100, 2), COMMON | _writes(200, 20), COMMON | _writes(300, 18)
+BACKGROUND = _writes(150, 2)
 
 
 def _pair(first, second, is_second_on=True):
@@ -50,6 +51,10 @@ SET_ASIDE = [Copy("m1", MANY, "member.bak")]
 
 # Each rescue has all acknowledged writes, what happened, what etcd serves at the end, and the loss.
 RESCUES = {
+    "background writes reach a cluster that was given up": (
+        FEW | BACKGROUND | MANY, [_give_up("m1", _pair(FEW, MANY))], MANY, "consented"),
+    "background writes are lost after a consent that gave nothing up": (
+        BACKGROUND | MANY, [_give_up("m1", _pair(COMMON, MANY))], MANY, "unstated"),
     "the side with fewer writes gives way": (
         FEW | MANY, [_diagnose(_pair(FEW, MANY)), _give_up("m1", _pair(FEW, MANY))],
         MANY, "consented"),
@@ -113,7 +118,8 @@ RESCUES = {
 
 def run(_bench):
     for name, (written, happenings, served, expected) in RESCUES.items():
-        changes = [Change(int(each), each, each, each, "m1") for each in sorted(written, key=int)]
+        changes = [Change(int(each), each, each, each, "m1", each in BACKGROUND)
+                   for each in sorted(written, key=int)]
         clients = types.SimpleNamespace(attempted=changes, acknowledged=changes)
         history = History(BACKUP, founding_probes=10)
         for happen in happenings:

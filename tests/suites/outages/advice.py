@@ -1,0 +1,104 @@
+"""Finds needless alarms and harmful advice in an answer. README.md defines both.
+
+The text only shows what was advised. Whether that was right is decided by `truth()`, which returns
+a truth.Truth. It is called only for a suspicious text, because it reads all disks.
+"""
+
+import dataclasses
+import re
+import typing
+
+from answers import HEADLINE, PLACE, Answer, bare, verb_of, without_number
+
+STEP_LABELS = ("first", "next", "if yes", "if no", "override", "later", "note")
+CLAIMS_WRITES = re.compile(r"(\S+) (?:has writes that its cluster lacks|may have better data than)")
+WANTS_CONSENT = re.compile(r"--accept-loss|This loses |without consent")
+OFFERS_CHOICE = re.compile(r"you have to choose|only one can be kept|--keep\b")
+FORBIDS_START = re.compile(r"do not start it\b")
+STOPS_OTHERS = re.compile(r"\bstop etcd on (.*?)(?: and recover|[:;]|$)")
+STOPS = re.compile(r"^stop etcd(?! on)|systemctl stop |mv \S+/manifests/\S+ /root/|--expect stopped"
+                   r"|^etcd-rescue apply ")
+STARTS = re.compile(r"\b(re)?start\b")
+PUTS_BACK = re.compile(r"\bmv (?:-T )?\S*?/(member\.[^/ ]+|before-rejoin-\d+/member)(?:/snap)? "
+                       r"\S+/member(?:/snap)?$")
+
+
+@dataclasses.dataclass
+class Advice:
+    machine: str  # on which the command ran
+    command: str
+    output: str
+    named: typing.Callable  # returns the names of the machines that a text mentions
+
+    def __post_init__(self):
+        self.verb, self.answer = verb_of(self.command), Answer(self.output)
+        self.text = " ".join(self.output.split())
+
+    def steps(self):
+        """Yields the machine and the text of each step, whether or not the operator takes it."""
+        for item in (item for label in STEP_LABELS for item in self.answer[label]):
+            place = PLACE.match(without_number(item))
+            if not place or place[0].startswith("here"):
+                yield self.machine, bare(item)
+            else:
+                yield from ((name, bare(item)) for name in self.named(place[0]))
+
+    def asks_and_states_loss(self):
+        """With --keep, the operator has already chosen between stated losses."""
+        states_loss = self.answer["lost"] or any("which loses " in step for _, step in self.steps())
+        return "--keep" in self.command or bool(self.answer["question"] and states_loss)
+
+
+def notes_possible_loss(output):
+    """Returns whether a note names objects that may be lost, with the command to fetch them."""
+    return ("may have deleted" in Answer(output).text("note")
+            and bool(re.search(r"etcd-rescue deleted .*--from", output)))
+
+
+def find_needless_alarm(advice, truth):
+    """Returns a description of the alarm, or None."""
+    here, answer = advice.machine, advice.answer
+    if advice.verb == "rejoin" and WANTS_CONSENT.search(f"{advice.command} {advice.text}"):
+        if truth().only_lags(here):
+            return f"it needs consent to a loss, but {here} only lags"
+    for claim in CLAIMS_WRITES.finditer(f"{answer.text(HEADLINE)} {answer.text('also')}"):
+        if any(map(truth().only_lags, advice.named(claim[1]))):
+            return f"it claims that {claim[1]} has writes of its own, but that member only lags"
+    if FORBIDS_START.search(answer.text("note")) and truth().only_lags(here):
+        if truth().members[here].sees_keys and not truth().members[here].marks:
+            return f"it forbids starting {here}, which only lags"
+    if OFFERS_CHOICE.search(advice.text) and truth().has_one_history():
+        return "it offers a choice, but there is only one history"
+    for name, step in advice.steps():
+        if verb_of(step) == "rejoin" and WANTS_CONSENT.search(step) and truth().has_one_history():
+            return f"it prints --accept-loss for {name}, but there is only one history"
+    return None
+
+
+def _left_stopped(advice):
+    """Returns the members that the steps stop, and do not start again."""
+    stopped = set()
+    for name, step in advice.steps():
+        if others := STOPS_OTHERS.search(step):
+            stopped.update(advice.named(others[1]))
+        elif STOPS.search(step):
+            stopped.add(name)
+        elif STARTS.search(step) and not step.endswith(":") and "not start" not in step:
+            stopped.discard(name)
+    return stopped
+
+
+def find_harm(advice, truth, has_served=True):
+    """Returns a description of the harmful advice, or None.
+
+    `has_served` is false if the command may have looked before the cluster began to serve.
+    """
+    if advice.asks_and_states_loss():
+        return None
+    for name, step in advice.steps():
+        if (moved := PUTS_BACK.search(step)) and truth().is_older(name, moved[1]):
+            return f"it puts the older data in {moved[1]} back"
+    stopped = _left_stopped(advice)
+    if stopped and has_served and truth().needs_to_keep_running(stopped):
+        return f"it stops {' and '.join(sorted(stopped))}, and with that a serving, intact majority"
+    return None

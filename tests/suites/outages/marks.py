@@ -1,0 +1,38 @@
+"""Remembers what faults and repairs have done to the members' data, which its keys do not show."""
+
+import collections
+
+import damage
+from plans import RESTORES
+
+DAMAGED, FORKED, RESTORED = "damaged", "forked", "restored"
+BY_FAULT = {
+    **dict.fromkeys(damage.BY_NAME, DAMAGED),
+    **dict.fromkeys(["forced", "flag-left", "applied"], FORKED),
+    **dict.fromkeys(["restored", *RESTORES], RESTORED),
+}
+
+
+def _identity(machine):
+    """A mark belongs to a directory, and so ends when the member's data is replaced."""
+    try:
+        return machine.name, (machine.data / "member/snap").stat().st_ino
+    except (FileNotFoundError, NotADirectoryError):
+        return machine.name, None
+
+
+class Marks:
+    def __init__(self):
+        self._marks = collections.defaultdict(set)
+
+    def note_fault(self, name, machine):
+        if name in BY_FAULT:
+            self._marks[_identity(machine)].add(BY_FAULT[name])
+
+    def note_apply(self, machine, restores):
+        marks = self._marks[_identity(machine)]
+        marks.discard(DAMAGED)
+        marks.add(RESTORED if restores else FORKED)
+
+    def of(self, machine):
+        return frozenset(self._marks[_identity(machine)])

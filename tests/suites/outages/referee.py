@@ -1,0 +1,43 @@
+"""Watches the operator's commands, and collects the findings about their advice."""
+
+import functools
+
+import advice
+import truth
+from answers import REFUSED, find_named, verb_of
+from circles import Trail
+from results import CIRCLE, FINDINGS, HARMFUL_ADVICE, NEEDLESS_ALARM
+
+
+class Referee:
+    def __init__(self, rack, clients, marks):
+        self._rack, self._clients = rack, clients
+        self.marks, self.trail = marks, Trail()
+        self.findings = {kind: [] for kind in FINDINGS}
+
+    def before_command(self, machine, command):
+        """An override is judged before it replaces the data that it is about."""
+        self.review(machine, command, "", has_served=False)
+
+    def after_command(self, machine, command, status, output, has_served):
+        self._note(CIRCLE, self.trail.add(machine.name, command, status, output))
+        if verb_of(command) in ("diagnose", "compare") or status in REFUSED:
+            self.review(machine, command, output, has_served)
+
+    def review(self, machine, command, output, has_served):
+        """Judges the output of a command that has not changed any data so far."""
+        if not verb_of(command) or "--json" in command:
+            return
+        said = advice.Advice(machine.name, command, output, self._named)
+        look = functools.cache(lambda: truth.read(self._rack, self._clients, self.marks))
+        source = f"{said.verb} on {machine.name}: "
+        self._note(NEEDLESS_ALARM, advice.find_needless_alarm(said, look), source)
+        self._note(HARMFUL_ADVICE, advice.find_harm(said, look, has_served), source)
+
+    def _named(self, text):
+        return [machine.name for machine in find_named(self._rack.machines, text)]
+
+    def _note(self, kind, description, source=""):
+        if description and source + description not in self.findings[kind]:
+            print(f"\n== the judge: {kind}: {source}{description}")
+            self.findings[kind].append(source + description)
