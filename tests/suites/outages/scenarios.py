@@ -106,6 +106,18 @@ SCENARIOS = {
         "obsolete.",
         "new 3.5 3 aged page:m3 rejoin-wait/hang-up:here rejoin-wait/promoted:here "
         "rejoin-wait/gone:others visit:m3 then"),
+    "corrupt-follower-after-hours": Scenario(
+        "The cluster has deleted the corrupt member's newest keys, and compacted its history.",
+        "kubeadm 3.6 3 aged traffic hours first-page:m3 visit:m3",
+        "kubeadm 3.6 3 aged traffic first-page:m3 visit:m3"),
+    "member-returns-late": Scenario(
+        "The old members return hours after a rescue, with keys that were deleted since.",
+        "existing 3.5 3 aged traffic hours off:m2+off:m3 visit:m1",
+        "existing 3.5 3 aged traffic off:m2+off:m3 visit:m1"),
+    "leftover-beside-lost-database": Scenario(
+        "The backup and the WAL have every write, and an earlier restore has left old data behind.",
+        "existing 3.6 1 aged backup before-restore:m1 db-empty:m1",
+        "existing 3.6 1 aged backup db-empty:m1"),
 }
 
 # Only --long runs these. In CI, unit tests cover the faults that they once showed.
@@ -116,6 +128,13 @@ LONG = {
     "chart-emptied": Scenario(
         "Only the plain-text log of etcd 3.4 tells the empty pod where the other members are.",
         "upgraded-chart 3.4 3 full backup db-missing:m3 gone:m3"),
+    "stopped-member-after-hours": Scenario(
+        "The member only needs a start, although the cluster has deleted its newest keys.",
+        "kubeadm 3.6 3 aged traffic hours stopped:m3 visit:m3",
+        only_starts=True),
+    "late-member-was-ahead": Scenario(
+        "The survivor was behind, so the loss of the late members' keys has to be stated.",
+        "existing 3.6 3 aged traffic hours off:m1 off:m2+off:m3+back:m1 visit:m1 then"),
 }
 
 # These test decisions. CI replays their files in tests/checks/decisions/recordings, and --long runs them.
