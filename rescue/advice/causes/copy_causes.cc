@@ -6,6 +6,14 @@
 namespace rescue::causes {
 namespace {
 
+// Beside a copy of this age, a backup is probably newer.
+constexpr std::chrono::days kStaleCopyAge{7};
+
+std::string DescribeAge(const OtherCopy& copy) {
+  return copy.age ? fmt::format("was last written {} ago", FormatAge(*copy.age))
+                  : "is of unknown age";
+}
+
 Steps WhileStopped(const Situation& s, const Steps& moves) {
   Steps steps = ConfirmedStop(s);
   Append(steps, moves);
@@ -56,6 +64,21 @@ Cause WithUndo(const Situation& s, const Members& returned, Cause cause) {
 
 }  // namespace
 
+Steps NoteGivenUpCopy(const Situation& s) {
+  if (s.better_copy || s.data.state == DataState::kUnknown || !LacksUsableData(s)) return {};
+  const OtherCopy* newest = nullptr;
+  for (const OtherCopy& copy : s.copies) {
+    if (!copy.is_given_up || copy.is_partial || !copy.data.usable()) continue;
+    if (newest == nullptr || copy.age < newest->age) newest = &copy;
+  }
+  if (newest == nullptr || newest == FindBaseCopy(s)) return {};
+  if (s.home != nullptr && !Weigh(newest->data, *s.home).has_more.is_yes()) return {};
+  return Say(fmt::format(
+      "{} was given up earlier, and {}. Use it as the backup only if no other backup and no "
+      "other member has newer data",
+      newest->data.label, DescribeAge(*newest)));
+}
+
 Detected BetterCopy(const Situation& s) {
   const std::optional<BetterLocalCopy>& better = s.better_copy;
   if (!better || NeedsDataFromBeforeRejoin(s)) return {};
@@ -68,12 +91,17 @@ Detected BetterCopy(const Situation& s) {
     return cause;
   }
   cause.steps = PutBack(s, *better);
-  if (better->rival.empty()) return cause;
+  std::string rival = better->rival;
+  if (better->copy->age > kStaleCopyAge) {
+    cause.details = {"it " + DescribeAge(*better->copy) + ", and lacks all later writes"};
+    if (rival.empty() && LacksUsableData(s)) rival = "the data of a backup or another member";
+  }
+  if (rival.empty()) return cause;
   cause.summary = fmt::format(
       "{} has other data in a directory that was set aside, and only one can be kept.", s.name);
-  cause.question = fmt::format("do you want the data in {} instead of {}?", label, better->rival);
+  cause.question = fmt::format("do you want the data in {} instead of {}?", label, rival);
   cause.if_yes = std::exchange(
-      cause.steps, Say(fmt::format("to keep {}, move {} to another place", better->rival, label)));
+      cause.steps, Say(fmt::format("to keep {}, move {} to another place", rival, label)));
   return cause;
 }
 
@@ -90,6 +118,8 @@ Detected UnfinishedRejoin(const Situation& s) {
   }
   if (!NeedsDataFromBeforeRejoin(s)) return WithRecovery(s, std::move(cause));
   cause.details = {s.better_copy->balance};
+  if (const OtherCopy& copy = *s.better_copy->copy; copy.age > kStaleCopyAge)
+    cause.details.push_back("that data " + DescribeAge(copy) + ", so a backup may be newer");
   OfferReplacement(s, "to give that data up instead, finish the rejoin", cause);
   return UnlessClusterReturns(s, std::move(cause), PutBack(s, *s.better_copy));
 }

@@ -52,6 +52,31 @@ TEST_CASE("DataThatWasMovedAsideComesBeforeABackup") {
   CHECK(TextOf(cause.steps) == "stop\nmv\netcd-rescue diagnose /data");
 }
 
+TEST_CASE("DataThatWasGivenUpIsOnlyNamedWithItsAge") {
+  const Machine stopped = {.disk = MemberWith(12)};
+  for (const auto& [other, action] :
+       {std::pair(Machine{.is_up = false}, Action::kRestore), {stopped, Action::kCompare}}) {
+    Observations seen = WorldWith({.aside = MemberWith(6)}, other).SeenFrom(0);
+    seen.copies.front().is_given_up = true;
+    seen.copies.front().age = std::chrono::days(90);
+    const Diagnosis diagnosis = Diagnose(seen);
+    CHECK((diagnosis.first().Does(action) && diagnosis.report->set_aside_writes == 0));
+    CHECK(diagnosis.first().note.back().sentence.text().starts_with(
+        "aside was given up earlier, and was last written 90 days ago"));
+    // The marker is that of a later rejoin.
+    seen.access.rejoin_markers = {"marker"};
+    CHECK(Diagnose(seen).first().Does(action));
+  }
+}
+
+TEST_CASE("AnOldCopyOfUnknownOriginIsPutBackOnlyAfterAQuestion") {
+  Observations seen = WorldWith({.aside = MemberWith(12)}).SeenFrom(0);
+  seen.copies.front().age = std::chrono::days(90);
+  const Cause cause = Diagnose(seen).first();
+  CHECK(cause.details.at(0).contains("90 days ago"));
+  CHECK((TextOf(cause.if_yes).contains("mv") && !TextOf(cause.steps).contains("mv")));
+}
+
 TEST_CASE("PuttingDataBackOverOtherKeysIsTheOperatorsChoice") {
   const Disk bootstrapped = {1, {0, 1, 2}, 0b111};
   const Cause cause = AnswerIn(WorldWith({.disk = bootstrapped, .aside = MemberWith(12)}));

@@ -25,6 +25,8 @@ Detected CertificateExpired(const Situation& s);
 Detected CertificateMismatch(const Situation& s);
 
 // copy_causes.cc: a better copy is at hand.
+// Names the newest copy that was given up, as the last resort of a member without usable data.
+Steps NoteGivenUpCopy(const Situation& s);
 Detected BetterCopy(const Situation& s);
 Detected RemovedMemberReturned(const Situation& s);
 Detected UnfinishedRejoin(const Situation& s);  // a part of UnfinishedRepair

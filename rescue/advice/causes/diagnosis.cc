@@ -211,6 +211,7 @@ Diagnosis Diagnose(const Observations& observations) {
   }
   if (observations.is_empty()) MentionOtherData(situation, diagnosis.causes.front());
   Cause& first = diagnosis.causes.front();
+  Append(first.note, NoteGivenUpCopy(situation));
   if (const std::string line = FindUnexplainedExit(situation, diagnosis.causes); !line.empty()) {
     first.evidence +=
         fmt::format("{}the last fatal log line: {}", first.evidence.empty() ? "" : "; ", line);

@@ -79,17 +79,20 @@ Balance Weigh(etcd::Copy own, const MemberState& other) {
           .text = etcd::DescribeBothChoices(parting, "this disk", theirs.label)};
 }
 
+bool LacksUsableData(const Observations& seen) {
+  return seen.data.state == DataState::kEmpty || !seen.data.summary.usable() ||
+         seen.data.repair.is_possible.is_no();
+}
+
 std::optional<BetterLocalCopy> FindBetterCopy(const Observations& seen, bool is_rejoin_unfinished,
                                               const MemberState* home) {
   if (seen.copies.empty() || seen.data.state == DataState::kUnknown) return std::nullopt;
   const etcd::Copy own = OwnCopy(seen);
   const bool serves = own.serves;
-  const bool has_nothing = seen.data.state == DataState::kEmpty || !seen.data.summary.usable() ||
-                           seen.data.repair.is_possible.is_no();
+  const bool has_nothing = LacksUsableData(seen);
   std::vector<const OtherCopy*> candidates;
   for (const OtherCopy& copy : seen.copies) {
-    const bool is_needed_again =
-        !serves && (has_nothing || (is_rejoin_unfinished && copy.is_from_rejoin));
+    const bool is_needed_again = !serves && is_rejoin_unfinished && copy.is_from_rejoin;
     if (copy.is_other_member || copy.is_partial || (copy.is_given_up && !is_needed_again)) continue;
     if (!serves && home != nullptr && !Weigh(copy.data, *home).has_more.is_yes()) continue;
     const etcd::Parting parting = etcd::FindParting(own, copy.data);

@@ -28,6 +28,9 @@ struct BetterLocalCopy {
   std::string rival = {};  // the other choice; empty if there is nothing to choose
 };
 
+// Whether this member's data is missing or beyond repair.
+bool LacksUsableData(const Observations& seen);
+
 // `home` is a member of the working cluster that this one would join, or null.
 std::optional<BetterLocalCopy> FindBetterCopy(const Observations& seen, bool is_rejoin_unfinished,
                                               const MemberState* home);

@@ -133,12 +133,13 @@ struct OtherCopy {
   etcd::Copy data = {};
   std::string path = {};         // of its member directory
   bool is_other_member = false;  // another container's volume; otherwise it was set aside
-  bool is_from_rejoin = false;
-  bool is_partial = false;  // a sidecar has not finished restoring it, so it is never put back
-  // It was replaced on purpose, so it counts only if this member has no usable data.
+  bool is_from_rejoin = false;   // that still has its marker
+  bool is_partial = false;       // a sidecar has not finished restoring it, so it is never put back
+  // It was replaced on purpose, so it is put back only to take back an unfinished rejoin.
   bool is_given_up = false;
-  Steps put_back = {};      // make it this member's data; empty on a disk
-  bool is_outside = false;  // of the data directory
+  Steps put_back = {};                           // make it this member's data; empty on a disk
+  bool is_outside = false;                       // of the data directory
+  std::optional<std::chrono::seconds> age = {};  // since it was last written
 };
 
 // A problem with the path of one of etcd's directories. There is none if `text` is empty.

@@ -42,7 +42,8 @@ std::vector<Row> MakeRows() {
        "Run `diagnose` on that directory."},
       {"better-copy", BetterCopy, "Better data was set aside",
        "A directory such as `member.bak` has writes that the current data lacks. `diagnose` states "
-       "both losses, and prints the commands that put it back. They delete nothing."},
+       "both losses, and prints the commands that put it back. They delete nothing. Data that a "
+       "restore or a finished `rejoin` gave up is only named in a note."},
       {"unfinished-repair", UnfinishedRepair, "An earlier `apply` or `rejoin` was interrupted",
        "Undo an interrupted `apply`. Run an interrupted `rejoin` again."},
       {"force-flag-left", ForceFlagLeft, "`--force-new-cluster` is still set",

@@ -194,6 +194,13 @@ std::string FormatSeconds(std::chrono::milliseconds duration) {
   return seconds < 100 ? fmt::format("{:.2f} s", seconds) : fmt::format("{:.0f} s", seconds);
 }
 
+std::string FormatAge(std::chrono::seconds age) {
+  using std::chrono::days, std::chrono::hours, std::chrono::minutes;
+  if (age < hours(2)) return Plural(age / minutes(1), "# minute", "# minutes");
+  if (age < days(2)) return Plural(age / hours(1), "# hour", "# hours");
+  return Plural(age / days(1), "# day", "# days");
+}
+
 std::string FormatTime(std::int64_t seconds, const char* format) {
   const std::time_t time = seconds;
   std::tm parts{};

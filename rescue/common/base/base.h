@@ -243,6 +243,8 @@ std::string JoinWithAnd(const std::vector<std::string>& items,
 std::string FormatSize(std::uint64_t bytes);
 // "0.02 s", "3.80 s", "125 s".
 std::string FormatSeconds(std::chrono::milliseconds duration);
+// "5 minutes", "3 hours" or "90 days".
+std::string FormatAge(std::chrono::seconds age);
 // "2026-11-21 09:00:12 UTC", of seconds since 1970; formats are those of strftime(3).
 std::string FormatTime(std::int64_t seconds, const char* format = "%F %T UTC");
 // 16 lower-case digits, as etcd's log lines and file names show identifiers.

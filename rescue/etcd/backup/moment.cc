@@ -8,15 +8,8 @@ namespace rescue::backup {
 namespace {
 
 std::string AgeText(std::int64_t seconds) {
-  constexpr std::int64_t kMinute = 60;
-  constexpr std::int64_t kHour = 60 * kMinute;
-  constexpr std::int64_t kDay = 24 * kHour;
-  if (seconds < 2 * kMinute) return "taken just now";
-  if (seconds < 2 * kHour)
-    return fmt::format("{} old", Plural(seconds / kMinute, "# minute", "# minutes"));
-  if (seconds < 2 * kDay)
-    return fmt::format("{} old", Plural(seconds / kHour, "# hour", "# hours"));
-  return fmt::format("{} old", Plural(seconds / kDay, "# day", "# days"));
+  const std::chrono::seconds age(seconds);
+  return age < std::chrono::minutes(2) ? "taken just now" : FormatAge(age) + " old";
 }
 
 bool IsDigit(char c) { return std::isdigit(static_cast<unsigned char>(c)) != 0; }

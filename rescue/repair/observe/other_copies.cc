@@ -1,5 +1,7 @@
 #include "rescue/repair/observe/other_copies.h"
 
+#include <ctime>
+
 #include "rescue/advice/node/inventory.h"
 #include "rescue/advice/node/local_members.h"
 #include "rescue/common/base/linked_files.h"
@@ -15,7 +17,21 @@ namespace {
 using Origin = datadir::SetAside::Origin;
 
 // A copy that was last written this long before the member's own data was left behind on purpose.
-constexpr std::chrono::nanoseconds kAbandonedAfter = std::chrono::hours(24);
+constexpr std::chrono::hours kAbandonedAfter{24};
+
+// Returns the time since the database or the WAL was last written.
+std::optional<std::chrono::seconds> AgeOfData(const FileView& data) {
+  std::vector<std::string> paths = {std::string(etcd::kBackendPath)};
+  for (const auto& entry : data.List(etcd::kLogDirectory).value_or(std::vector<DirectoryEntry>()))
+    paths.push_back(JoinPath(etcd::kLogDirectory, entry.name));
+  std::optional<std::int64_t> newest;
+  for (const std::string& path : paths) {
+    if (const auto status = data.Stat(path))
+      newest = std::max<std::int64_t>(newest.value_or(0), SecondsOf(status->modified));
+  }
+  if (!newest) return std::nullopt;
+  return std::chrono::seconds(std::max<std::int64_t>(std::time(nullptr) - *newest, 0));
+}
 
 bool IsContainer(const datadir::Target& target) {
   return target.node && target.places.host.supervisor() == node::Supervisor::kContainer;
@@ -122,10 +138,16 @@ class CopyReader {
   }
 
   bool IsAbandoned(const FileView& data) const {
-    if (!target_.data || own_.revision <= 1) return false;
-    const auto own = target_.data->Stat(etcd::kBackendPath);
-    const auto other = data.Stat(etcd::kBackendPath);
-    return own && other && other->modified + kAbandonedAfter.count() < own->modified;
+    if (!target_.data || !observation_.has_data() || seen_.is_empty()) return false;
+    const auto own = AgeOfData(*target_.data);
+    return own && AgeOfData(data) > *own + kAbandonedAfter;
+  }
+
+  bool IsOfUnfinishedRejoin(const datadir::SetAside& aside) const {
+    return aside.origin == Origin::kRejoin &&
+           std::ranges::any_of(seen_.access.rejoin_markers, [&](const std::string& marker) {
+             return LastName(ParentPath(marker)) == LastName(DirectoryOf(aside));
+           });
   }
 
   // The directory beside this one may belong to an etcd that nothing on this machine names.
@@ -136,7 +158,7 @@ class CopyReader {
   }
 
   void AddSetAside(const datadir::SetAside& aside) {
-    causes::OtherCopy copy{.path = aside.path, .is_from_rejoin = aside.origin == Origin::kRejoin};
+    causes::OtherCopy copy{.path = aside.path, .is_from_rejoin = IsOfUnfinishedRejoin(aside)};
     // rejoin, apply --from and the steps that put a copy back have stated this loss already.
     copy.is_given_up = aside.origin != Origin::kByHand;
     if (copy.is_given_up && serves_) return;
@@ -153,6 +175,7 @@ class CopyReader {
       return;
     }
     copy.is_given_up = copy.is_given_up || (data && IsAbandoned(**data));
+    if (data) copy.age = AgeOfData(**data);
     copy.is_partial = aside.origin == Origin::kPartialRestore;
     copy.put_back = datadir::PutBackSteps(target_, aside);
     copies_.push_back(std::move(copy));

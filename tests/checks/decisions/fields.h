@@ -61,7 +61,7 @@ RESCUE_FIELDS(causes::Data, state, cluster_id, version, oldest_version, size, is
               confirmed_values, corruption, alarms, upgrade, usage, beyond_compaction, summary,
               repair, can_undo, removed_by_rescue, peers_before_rescue);
 RESCUE_FIELDS(causes::OtherCopy, data, path, is_other_member, is_from_rejoin, is_partial,
-              is_given_up, put_back, is_outside);
+              is_given_up, put_back, is_outside, age);
 RESCUE_FIELDS(causes::PathProblem, text, cure, is_proven);
 RESCUE_FIELDS(causes::Access, unreadable, needs_root, as_owner, unusable, etcd_user, closed_parent,
               missing_wal, deleted_files, unfinished_apply, rejoin_markers, has_rejoin_guard,
