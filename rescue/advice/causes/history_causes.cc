@@ -33,6 +33,23 @@ Cause WithStray(const Situation& s, const MemberState& other, Cause cause) {
   return cause;
 }
 
+Cause DescribeDivergence(const Situation& s, const Members& different) {
+  Cause cause{.summary = fmt::format("The data of {} has diverged from that of {}.", s.name,
+                                     NamesOf(different))};
+  const MemberState& other = s.StateOf(different.front());
+  for (const auto& [behind, ahead] : {std::pair(&s.self, &other), std::pair(&other, &s.self)}) {
+    if (!LacksRevisionOf(*behind, *ahead)) continue;
+    cause.evidence =
+        fmt::format("{} has caught up with the Raft log, but lacks revision {}, which {} has",
+                    NameOf(behind->member), *behind->lacked_revision, NameOf(ahead->member));
+    return cause;
+  }
+  cause.evidence = fmt::format(
+      "their hashes differ at revision {}, so each may have writes that the other lacks",
+      s.self.hash->revision);
+  return cause;
+}
+
 // The cure on a member that agrees with the majority. Under a NOSPACE alarm, the minority cannot
 // rejoin yet. It must not take part in the compaction either, which would erase its own history.
 Cause WithDivergedMinority(const Situation& s, const Members& same, const Members& different,
@@ -196,6 +213,10 @@ Detected MembersDiverged(const Situation& s) {
     if (is_same.is_yes()) same.push_back(member);
     if (is_same.is_no()) different.push_back(member);
   }
+  const bool is_in_majority = !different.empty() && same.size() + 1 > different.size();
+  // The leader may be the one that has diverged, so this comes before the comparison with it.
+  if (is_in_majority)
+    return WithDivergedMinority(s, same, different, DescribeDivergence(s, different));
   const Balance& balance = s.WeighAgainst(*s.home);
   const etcd::Parting& parting = balance.parting;
   if (balance.has_forked() && parting.second.may_be_restore && !s.serves) {
@@ -221,19 +242,12 @@ Detected MembersDiverged(const Situation& s) {
             .evidence = "their histories have forked, so it must not run on that data"});
   }
   if (different.empty()) return FailedCorruptionCheck(s);
-  Cause cause{.summary = fmt::format("The data of {} has diverged from that of {}.", s.name,
-                                     NamesOf(different)),
-              .evidence = fmt::format("their hashes differ at revision {}, so each may have writes "
-                                      "that the other lacks",
-                                      s.self.hash->revision)};
+  Cause cause = DescribeDivergence(s, different);
   const MemberState& first = s.StateOf(different.front());
   const auto agree =
       static_cast<std::size_t>(std::ranges::count_if(different, [&](const raftlog::Member& member) {
         return HaveSameData(first, s.StateOf(member)).is_yes();
       }));
-  if (same.size() + 1 > different.size()) {
-    return WithDivergedMinority(s, same, different, std::move(cause));
-  }
   const bool is_outvoted = agree > same.size() + 1 && !HaveSameData(s.self, *s.home).is_yes();
   return is_outvoted || (!s.serves && same.empty()) ? WithRejoin(s, std::move(cause))
                                                     : WithComparison(s, std::move(cause));

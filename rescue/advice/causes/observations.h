@@ -49,10 +49,18 @@ struct MemberState {
   // `members` have the URL at which it was reached instead.
   bool is_listed_at_loopback = false;
   bool are_keys_hidden = false;  // it did not show them, for lack of a login or a certificate
+  // It has confirmed a read, and still lacks this revision, which another member had before.
+  std::optional<std::uint64_t> lacked_revision = {};
 };
 
-// Whether two members have the same keys. Unknown unless their hashes can be compared.
+inline bool LacksRevisionOf(const MemberState& member, const MemberState& other) {
+  return member.lacked_revision && !other.lacked_revision &&
+         other.revision >= member.lacked_revision;
+}
+
+// Whether two members have the same keys. Unknown unless their revisions or hashes show it.
 inline Fact HaveSameData(const MemberState& a, const MemberState& b) {
+  if (LacksRevisionOf(a, b) || LacksRevisionOf(b, a)) return Fact::No();
   if (!a.hash || !b.hash || a.hash->revision != b.hash->revision ||
       a.hash->compact_revision != b.hash->compact_revision) {
     return Fact::Unknown();

@@ -4,6 +4,7 @@
 
 #include "rescue/common/base/json.h"
 #include "rescue/common/base/side_by_side.h"
+#include "rescue/live/cluster/divergence.h"
 #include "rescue/live/cluster/member_client.h"
 
 namespace rescue::live {
@@ -93,10 +94,41 @@ std::optional<std::uint64_t> NextRevision(const std::vector<HashAnswer>& answers
   return lowest > compacted ? lowest : 0;
 }
 
-}  // namespace
+// Returns the member's status, and the client URL at which it has told it.
+std::optional<std::pair<MemberStatus, std::string>> AskStatus(EtcdClient& client,
+                                                              const Peer& peer) {
+  for (const std::string& url : peer.client_urls) {
+    const auto status = client.GetStatus(url);
+    if (status && status->cluster_id == peer.cluster_id && status->member_id == peer.member.id)
+      return std::pair(*status, url);
+  }
+  return std::nullopt;
+}
 
-Fact ConfirmRead(const datadir::Target& target, const Peer& peer) {
-  if (peer.read == ReadCheck::kConfirmed) return Fact::Yes();
+// Whether all members have returned hashes of the same revisions.
+bool AreComparable(const std::vector<MemberHash>& hashes) {
+  const std::optional<causes::KeyHash>& first = hashes.front().hash;
+  return first && std::ranges::all_of(hashes, [&](const MemberHash& it) {
+           return it.hash && it.hash->revision == first->revision &&
+                  it.hash->compact_revision == first->compact_revision;
+         });
+}
+
+// Replaces the hashes by those of the live keys, if every member shows them.
+void TakeHashesOfLiveKeys(EtcdClient& client, const std::vector<Peer>& peers,
+                          std::uint64_t revision, std::vector<MemberHash>& hashes) {
+  std::vector<MemberHash> of_live_keys = hashes;
+  SideBySide(peers.size(), [&](std::size_t i) {
+    of_live_keys[i].hash.reset();
+    const auto status = AskStatus(client, peers[i]);
+    if (!status) return;
+    if (const auto hash = HashLiveKeys(client, status->second, revision))
+      of_live_keys[i].hash = {revision, revision, *hash};
+  });
+  if (AreComparable(of_live_keys)) hashes = std::move(of_live_keys);
+}
+
+Fact ReadNow(const datadir::Target& target, const Peer& peer) {
   if (peer.contact == Contact::kAnswered && peer.read != ReadCheck::kUnsupported) {
     const auto read = MakeClient(target, /*is_peer_port=*/true, kToRead)
                           .Send({.origin = peer.url, .path = "/downgrade/enabled"});
@@ -113,12 +145,21 @@ Fact ConfirmRead(const datadir::Target& target, const Peer& peer) {
   return health && health->status == 200 ? Fact::Yes() : FailedRead(health);
 }
 
+}  // namespace
+
+Fact ConfirmRead(const datadir::Target& target, const Peer& peer) {
+  return peer.read == ReadCheck::kConfirmed ? Fact::Yes() : ReadNow(target, peer);
+}
+
 std::vector<MemberHash> HashMembers(const datadir::Target& target, const std::vector<Peer>& peers,
                                     std::uint64_t revision, std::uint64_t database_size) {
   const auto time = kToStartHashing + std::chrono::seconds(database_size / kSlowestHashing);
+  std::vector<MemberHash> hashes(peers.size());
   const auto ask = [&](std::size_t i, std::uint64_t at) {
     http::Client client = MakeClient(target, /*is_peer_port=*/true, time);
-    return AskForHash(client, peers[i], at);
+    HashAnswer answer = AskForHash(client, peers[i], at);
+    if (answer.hash) hashes[i].has_read_database = true;
+    return answer;
   };
   std::vector<HashAnswer> answers(peers.size());
   for (int round = 1;; ++round) {
@@ -128,12 +169,49 @@ std::vector<MemberHash> HashMembers(const datadir::Target& target, const std::ve
     revision = *next;
     std::this_thread::sleep_for(kBetweenHashRounds);
   }
-  std::vector<MemberHash> hashes(peers.size());
   SideBySide(peers.size(), [&](std::size_t i) {
-    hashes[i] = answers[i].is_future ? MemberHash{ask(i, 0).revision}
-                                     : MemberHash{answers[i].revision, answers[i].hash};
+    hashes[i].revision = answers[i].is_future ? ask(i, 0).revision : answers[i].revision;
+    hashes[i].hash = answers[i].hash;
   });
   return hashes;
+}
+
+void FindDivergence(const datadir::Target& target, const std::vector<Peer>& peers,
+                    std::uint64_t database_size, std::vector<MemberHash>& hashes) {
+  EtcdClient client({LoadTlsForProbe(ClientTlsFiles(target)), {}, {}});
+  std::vector<ServingMember> members(peers.size());
+  for (std::size_t i = 0; i < peers.size(); ++i) {
+    members[i].revision = hashes[i].revision;
+    members[i].ask_revision = [&, i]() -> std::optional<std::uint64_t> {
+      // The status may need a login. A hash does not, but the member reads its whole database.
+      if (const auto status = AskStatus(client, peers[i])) return status->first.revision;
+      return HashMembers(target, {peers[i]}, 0, database_size).front().revision;
+    };
+    members[i].confirm_read = [&, i] { return ReadNow(target, peers[i]).is_yes(); };
+  }
+  if (!FindLackedRevisions(members)) {
+    const auto lowest = std::ranges::min(members, {}, &ServingMember::revision).revision;
+    // etcd exits if a client reads a corrupt page.
+    const bool is_safe = std::ranges::all_of(hashes, &MemberHash::has_read_database);
+    if (lowest && is_safe && !AreComparable(hashes))
+      TakeHashesOfLiveKeys(client, peers, *lowest, hashes);
+    return;
+  }
+  // The members on each side are hashed again, to see whether they agree with each other.
+  for (const bool lacks_revision : {false, true}) {
+    std::vector<Peer> side;
+    std::vector<std::size_t> numbers;
+    for (std::size_t i = 0; i < peers.size(); ++i) {
+      if (members[i].lacked_revision.has_value() != lacks_revision) continue;
+      side.push_back(peers[i]);
+      numbers.push_back(i);
+    }
+    const std::vector<MemberHash> again = HashMembers(target, side, 0, database_size);
+    for (std::size_t i = 0; i < side.size(); ++i) {
+      const ServingMember& member = members[numbers[i]];
+      hashes[numbers[i]] = {member.revision, again[i].hash, member.lacked_revision};
+    }
+  }
 }
 
 }  // namespace rescue::live

@@ -14,6 +14,8 @@ Fact ConfirmRead(const datadir::Target& target, const Peer& peer);
 struct MemberHash {
   std::optional<std::uint64_t> revision = {};  // the member's newest
   std::optional<causes::KeyHash> hash = {};
+  std::optional<std::uint64_t> lacked_revision = {};  // as in causes::MemberState
+  bool has_read_database = false;  // for any hash, so that none of its pages is corrupt
 };
 
 // Has each member hash its keys at `revision`, or at a later one if that has been compacted. A
@@ -21,5 +23,9 @@ struct MemberHash {
 // if they differed twice. `database_size` sets the time limit.
 std::vector<MemberHash> HashMembers(const datadir::Target& target, const std::vector<Peer>& peers,
                                     std::uint64_t revision, std::uint64_t database_size);
+
+// Completes the result of HashMembers for members that serve in one cluster (divergence.h).
+void FindDivergence(const datadir::Target& target, const std::vector<Peer>& peers,
+                    std::uint64_t database_size, std::vector<MemberHash>& hashes);
 
 }  // namespace rescue::live

@@ -90,6 +90,15 @@ void HashBesideWaitingMember(const datadir::Target& target, const etcd::Findings
   seen.self.hash = HashOnDisk(target, findings, *theirs);
 }
 
+// After a forced new cluster, two clusters have the same ID.
+bool ListEachOther(const std::vector<Peer>& peers) {
+  return std::ranges::all_of(peers, [&](const Peer& peer) {
+    return std::ranges::all_of(peers, [&](const Peer& other) {
+      return compat::Contains(peer.members, other.member.id, &raftlog::Member::id);
+    });
+  });
+}
+
 }  // namespace
 
 void TakeSurvey(const MemberSurvey& survey, bool is_outside, causes::Observations& seen) {
@@ -162,10 +171,16 @@ void CompareHashes(const datadir::Target& target, const etcd::Findings& findings
   }
   // The database was read before the members confirmed their reads, so they must have its revision.
   const std::uint64_t revision = findings.backend ? findings.backend->latest.main : 0;
-  const auto hashes = HashMembers(target, peers, revision, seen.data.size);
+  auto hashes = HashMembers(target, peers, revision, seen.data.size);
+  if (is_intact && answers && seen.self.reads.is_yes() && ListEachOther(peers))
+    FindDivergence(target, peers, seen.data.size, hashes);
+  const bool has_diverged = std::ranges::any_of(
+      hashes, [](const MemberHash& it) { return it.lacked_revision.has_value(); });
   for (std::size_t i = 0; i < states.size(); ++i) {
     states[i]->hash = hashes[i].hash;
-    if (states[i]->reads.is_yes() || states[i]->is_leader) states[i]->revision = hashes[i].revision;
+    states[i]->lacked_revision = hashes[i].lacked_revision;
+    if (states[i]->reads.is_yes() || states[i]->is_leader || has_diverged)
+      states[i]->revision = hashes[i].revision;
   }
   if (is_intact && !seen.process.is_running && states.front()->hash) {
     seen.self.hash = HashOnDisk(target, findings, *states.front()->hash);

@@ -5,6 +5,7 @@
 #include "rescue/advice/procedures/steps.h"
 #include "rescue/common/base/side_by_side.h"
 #include "rescue/etcd/inspect/identity.h"
+#include "rescue/live/cluster/divergence.h"
 
 namespace rescue::rejoin {
 namespace {
@@ -108,12 +109,27 @@ std::unexpected<Error> Ambiguous(const std::vector<const Contact*>& clusters) {
 }
 
 // Returns nullopt if the members moved on or compacted in between, so that the hashes cover
-// different revisions.
+// different revisions. With `by_live_keys`, their compact revisions do not matter.
 Result<std::optional<bool>> CompareOnce(EtcdClient& client,
-                                        const std::array<std::string, 2>& endpoints) {
-  ASSIGN_OR_RETURN(const MemberStatus first, client.GetStatus(endpoints[0]));
-  ASSIGN_OR_RETURN(const MemberStatus second, client.GetStatus(endpoints[1]));
-  std::uint64_t revision = std::min(first.revision, second.revision);
+                                        const std::array<std::string, 2>& endpoints,
+                                        bool by_live_keys) {
+  std::array<live::ServingMember, 2> members;
+  for (std::size_t i = 0; i < members.size(); ++i) {
+    ASSIGN_OR_RETURN(const MemberStatus status, client.GetStatus(endpoints[i]));
+    members[i].revision = status.revision;
+    members[i].ask_revision = [&, i] {
+      const auto later = client.GetStatus(endpoints[i]);
+      return later ? std::optional(later->revision) : std::nullopt;
+    };
+    members[i].confirm_read = [&, i] { return client.GetKey(endpoints[i], "/", 0).has_value(); };
+  }
+  std::uint64_t revision = std::min(*members[0].revision, *members[1].revision);
+  if (live::FindLackedRevisions(members)) return false;
+  if (by_live_keys) {
+    ASSIGN_OR_RETURN(const auto first, live::HashLiveKeys(client, endpoints[0], revision));
+    ASSIGN_OR_RETURN(const auto second, live::HashLiveKeys(client, endpoints[1], revision));
+    return first == second;
+  }
   std::array<Result<KeyHash>, 2> hashes;
   const auto hash_both = [&] {
     SideBySide(2, [&](std::size_t i) { hashes[i] = client.HashKeys(endpoints[i], revision); });
@@ -303,7 +319,8 @@ Result<bool> ClusterWatcher::HashesMatch(const std::string& endpoint,
               "in every attempt to compare hashes, the members had different compact revisions");
   int mismatches = 0;
   for (int attempt = 0; attempt < kMaxHashAttempts; ++attempt) {
-    const auto matches = CompareOnce(client_, {endpoint, other});
+    const auto matches =
+        CompareOnce(client_, {endpoint, other}, /*by_live_keys=*/attempt >= kMaxHashAttempts / 2);
     if (!matches) {
       error = matches.error();
     } else if (*matches == true) {

@@ -50,7 +50,7 @@ RESCUE_FIELDS(causes::KeyHash, revision, compact_revision, hash);
 RESCUE_FIELDS(causes::ClusterState, alarms, db_size, version, needs_login);
 RESCUE_FIELDS(causes::MemberState, member, reach, reason, cluster_id, members, is_leader,
               is_on_this_machine, is_peer_port_blocked, reads, cluster, revision, hash, data,
-              is_listed_at_loopback, are_keys_hidden);
+              is_listed_at_loopback, are_keys_hidden, lacked_revision);
 RESCUE_FIELDS(causes::Corruption, database, wal, behind_snapshot, is_database_missing,
               is_wal_missing, is_wal_older, skips_writes, is_served, zeroed_key);
 RESCUE_FIELDS(causes::Alarms, no_space, corrupt);
