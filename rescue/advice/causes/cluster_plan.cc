@@ -275,12 +275,18 @@ class Planner {
     Add(fmt::format("stop {}, and wait until etcd has exited", which), std::move(steps));
   }
 
+  // The report of a follower includes its cluster's later writes. Only rejoin can tell them apart.
+  bool IsLeftToRejoin(const NodeReport* node) const {
+    return StandingOf(node).is_outvoted && !StandingOf(best_).is_outvoted;
+  }
+
   // This plan has stated the loss. Without the consent, rejoin would refuse, or lead back here.
   bool NeedsConsentToReplace(const NodeReport* node) const {
     if (history_.empty() || !node->member.has_data || !node->member.is_repairable) return false;
+    if (IsLeftToRejoin(node)) return false;
     const etcd::Parting& parting = plan_.comparison.Between(NumberOf(node), NumberOf(best_));
     return parting.first.may_be_restore || etcd::HasObjectsToLose(parting).is_yes() ||
-           (parting.first.keys && parting.first.keys->any());
+           etcd::LosesKeys(parting);
   }
 
   Steps Replace(const Nodes& nodes) {
@@ -314,9 +320,32 @@ class Planner {
     });
   }
 
-  void StateLossOfOtherCopies() {
+  void NoteMaybeDeleted(const NodeReport& node, const etcd::OwnPart& part, bool is_started) {
+    const std::string name = NameOfNode(node);
+    if (is_started) {
+      Append(plan_.note, NoteBeforeStart(part, name, node.member.target, StepPlace::On(name)));
+      return;
+    }
+    plan_.note.push_back({.sentence = etcd::DescribeMaybeDeleted(part, name, plan_.kept) +
+                                      ". `etcd-rescue deleted --from` can fetch them from its old "
+                                      "data"});
+  }
+
+  void StateLossOfOtherCopies(const Nodes& started = {}) {
     if (history_.empty()) return;
-    std::ranges::move(etcd::DescribeLosses(plan_.comparison, NumberOf(best_)),
+    std::vector<std::size_t> handled;
+    for (const NodeReport* node : compared_) {
+      const etcd::OwnPart& part = plan_.comparison.Lost(NumberOf(best_), NumberOf(node));
+      if (IsLeftToRejoin(node)) {
+        handled.push_back(NumberOf(node));
+        if (!compat::Contains(node->member.rejoin, Action::kRejoin, &Step::action))
+          plan_.lost.push_back(fmt::format("any write that only {} has", NameOfNode(*node)));
+      } else if (part.has_only_maybe_deleted() && !NeedsConsentToReplace(node)) {
+        handled.push_back(NumberOf(node));
+        NoteMaybeDeleted(*node, part, compat::Contains(started, node));
+      }
+    }
+    std::ranges::move(etcd::DescribeLosses(plan_.comparison, NumberOf(best_), handled),
                       std::back_inserter(plan_.lost));
   }
 
@@ -334,9 +363,11 @@ class Planner {
             ? fmt::format("{}: {}, which is enough for quorum.", verdict, state)
             : fmt::format("Start {} to restore quorum. {}: {}.", NamesOf(stopped), verdict, state);
     const Nodes outsiders = Outsiders();
-    StateLossOfOtherCopies();
+    StateLossOfOtherCopies(intact);
     for (const NodeReport* node : intact) plan_.started.push_back(node->data.label);
-    Stop(outsiders, "the members with other data");
+    // rejoin can tell a follower's own writes from its leader's only while it is running.
+    Stop(Select(outsiders, [&](const NodeReport& node) { return !IsLeftToRejoin(&node); }),
+         "the members with other data");
     Steps starts;
     for (const NodeReport* node : intact) {
       if (!node->member.responds) Append(starts, On(*node, node->member.start));
@@ -377,9 +408,7 @@ class Planner {
   }
 
   Steps ApplyOnBase(const NodeReport& base) const {
-    std::vector<std::string> taken;
-    std::string file = ReportFileOf(NameOfNode(base), taken);
-    file.replace(file.rfind('.'), std::string::npos, ".db");
+    const std::string file = SnapshotFileOf(NameOfNode(base));
     const std::string best = NameOfNode(*best_);
     return {{.command = RescueCommand("snapshot save", base.member.target, {{"--out", file}}),
              .place = StepPlace::On(NameOfNode(base))},
@@ -445,6 +474,7 @@ etcd::Copy CopyOf(const NodeReport& report) {
   copy.is_beyond_repair = !report.member.is_repairable;
   copy.serves = report.member.serves;
   copy.differs_from = report.member.differs_from;
+  copy.is_outvoted = report.member.is_outvoted;
   return copy;
 }
 
@@ -470,6 +500,7 @@ nlohmann::json ToJson(const ClusterPlan& plan) {
           {"needs_choice", plan.needs_choice},
           {"choices", std::move(choices)},
           {"lost", plan.lost},
+          {"note", TextOf(plan.note)},
           {"question", plan.question},
           {"accepts_loss", plan.accepts_loss},
           {"steps", flatten(plan.steps)},

@@ -24,6 +24,7 @@ struct ClusterPlan {
   std::vector<std::string> started;   // the labels of an intact majority, which needs no rescue
   std::vector<etcd::Choice> choices;  // if no copy has all writes
   std::vector<std::string> lost;
+  Steps note;                 // on objects that the kept history may have deleted
   std::string question;       // about the members without a report; apply asks it again
   bool accepts_loss = false;  // a command has an --accept option
   std::vector<Steps> steps;   // in order

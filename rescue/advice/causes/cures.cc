@@ -199,6 +199,21 @@ std::string ReportFileOf(std::string name, std::vector<std::string>& taken) {
   return taken.emplace_back(name + ".json");
 }
 
+std::string SnapshotFileOf(std::string name) {
+  std::vector<std::string> taken;
+  std::string file = ReportFileOf(std::move(name), taken);
+  return file.replace(file.rfind('.'), std::string::npos, ".db");
+}
+
+Steps NoteBeforeStart(const etcd::OwnPart& part, const std::string& name, const std::string& target,
+                      const StepPlace& place) {
+  const std::string file = SnapshotFileOf(name);
+  return {Heading(etcd::DescribeMaybeDeleted(part, name, "the cluster") +
+                  ". If you need any, save them before the start, and fetch them after it"),
+          {.command = RescueCommand("snapshot save", target, {{"--out", file}}), .place = place},
+          {.command = RescueCommand("deleted", "", {{"--from", file}}), .place = place}};
+}
+
 std::string InConfiguration(const Situation& s) {
   return s.configuration.file.empty() ? "in etcd's configuration"
                                       : "in " + Printable(s.configuration.file, 200);
@@ -335,21 +350,16 @@ Steps ComparisonSteps(const Members& others, const std::string& name, StepComman
 Cause WithComparison(const Situation& s, Cause cause) {
   const Members up = OnRunningMachines(s);
   const Members lost = WithDisks(s.unreachable);
-  std::string condition = "quorum is";
-  if (!lost.empty()) {
-    condition = fmt::format("{} {}", NamesOf(lost), Plural(lost.size(), "is", "are"));
-  } else if (s.home != nullptr && s.WeighAgainst(*s.home).has_more.is_yes()) {
-    condition = "their earlier data is";
-  } else if (s.serves || s.home != nullptr) {
-    condition = "a common state is";
-  }
   cause.cure = Cure::kManual;
-  cause.note = Say(fmt::format("if {} lost for good, stop etcd on {} and recover the best copy",
-                               condition, NamesOf(up)));
-  // Stopping a member elects a new leader, which may overwrite this copy before anybody has chosen.
-  if (lost.empty() && s.home != nullptr && s.WeighAgainst(*s.home).has_more.is_yes() &&
-      s.WeighAgainst(*s.home).has_fewer.is_yes()) {
-    cause.note = Say("each history has data that the other lacks, so you have to choose one");
+  cause.note.clear();
+  // Only the plan of compare, which states its loss, may stop a member that serves.
+  if (!s.serves && !compat::Contains(s.others, Reach::kHasLeader, &MemberState::reach)) {
+    cause.note = Say(fmt::format(
+        "if {} {} lost for good, stop etcd on {} and recover the best copy",
+        lost.empty() ? "quorum" : NamesOf(lost), lost.size() > 1 ? "are" : "is", NamesOf(up)));
+  } else if (s.home != nullptr && s.WeighAgainst(*s.home).has_more.is_yes() &&
+             s.WeighAgainst(*s.home).has_fewer.is_yes()) {
+    cause.note = Say("only one history can be kept, so you have to choose");
   }
   cause.steps = ComparisonSteps(Joined({up, WithDisks(s.not_asked)}), s.name,
                                 OwnCommand(s, Action::kDiagnose).command);
@@ -373,8 +383,10 @@ Cause WithRejoin(const Situation& s, Cause cause) {
   const bool is_foreign = compat::Contains(s.foreign, s.home->member);
   const bool has_more = s.WeighAgainst(*s.home).has_more.is_yes();
   const etcd::OwnPart& own = s.WeighAgainst(*s.home).parting.first;
-  if (has_more || (own.keys && !own.none()) || is_foreign ||
-      compat::Contains(s.split, s.home->member)) {
+  if (own.has_only_maybe_deleted() && !has_more) {
+    cause.details.push_back(etcd::DescribeMaybeDeleted(own, s.name, "the cluster"));
+  } else if (has_more || (own.keys && !own.none()) || is_foreign ||
+             compat::Contains(s.split, s.home->member)) {
     AddBalance(s, *s.home, cause);
   }
   if (s.has_data() && !s.is_empty() && !s.data.corruption.any() && !own.keys &&

@@ -101,6 +101,16 @@ std::string Launch(const Commands& commands, const Steps& steps) {
   return fmt::format("{},{}", commands.launcher, fmt::join(arguments, ","));
 }
 
+bool IsOutvoted(const Situation& s) {
+  Members majority = s.leading;
+  std::erase_if(majority, [&](const raftlog::Member& member) {
+    const MemberState& other = s.StateOf(member);
+    return !HaveSameData(s.self, other).is_no() || !HaveSameData(*s.home, other).is_yes();
+  });
+  return s.serves && 2 * CountVoters(majority) > s.voters &&
+         !s.WeighAgainst(*s.home).has_more.is_yes();
+}
+
 MemberReport MakeReport(const Situation& s, const std::vector<Cause>& causes) {
   const Data& data = s.data;
   MemberReport report;
@@ -137,6 +147,7 @@ MemberReport MakeReport(const Situation& s, const std::vector<Cause>& causes) {
   report.target = TargetArguments(s.commands);
   report.responds = s.responds();
   report.serves = s.serves;
+  report.is_outvoted = s.home != nullptr && IsOutvoted(s);
   report.is_repairable = s.has_data() && data.summary.usable() && !data.repair.is_possible.is_no();
   report.obstacle = FindObstacle(s, causes, report.is_intact);
   report.loss = data.repair.loss;

@@ -59,7 +59,8 @@ Steps NoteOldCopy(const Situation& s) {
     if (!copy.data.usable() || !parting.second.matters()) continue;
     steps = {{.sentence = fmt::format("{} is not in use. It holds {}", copy.data.label,
                                       etcd::DescribeLoss(parting.second, "the cluster"))}};
-    if (parting.second.keys && parting.second.keys->objects() > 0) {
+    if (const auto& keys = parting.second.keys;
+        keys && keys->missing.count + keys->changed.certain() > 0) {
       steps.push_back(
           {.command = FetchCommand(s.commands.directory, copy.path), .action = Action::kLook});
     }
@@ -144,6 +145,8 @@ Detected Stopped(const Situation& s) {
     cause.evidence = "it was stopped by a signal (SIGTERM), and " + cause.evidence;
   }
   if (s.home != nullptr) {
+    if (const auto& own = s.WeighAgainst(*s.home).parting.first; own.has_only_maybe_deleted())
+      Append(cause.note, NoteBeforeStart(own, s.name, TargetArguments(s.commands)));
     OfferReplacement(s, "if etcd exits again, replace this member", cause);
   } else if (!s.not_asked.empty()) {
     cause.question = fmt::format("{} {} lost for good?", Plural(s.not_asked.size(), "is", "are"),

@@ -66,9 +66,7 @@ Balance Weigh(etcd::Copy own, const MemberState& other) {
   if (own.revision > 1 && is_same_cluster && !theirs.keys) own.unapplied_writes = 0;
   const etcd::Parting parting = etcd::FindParting(own, theirs);
   const bool has_objects_there = etcd::HasObjectsToLose(parting.Reversed()).is_yes();
-  // Records that differ within one history are corrupt, and the majority's hash decides.
-  const bool has_more = own.usable() && etcd::HasObjectsToLose(parting).is_yes() &&
-                        !(parting.only_differs && has_objects_there);
+  const bool has_more = own.usable() && etcd::MayBeBetterThanCluster(parting);
   const bool has_fewer = parting.first.is_restore
                              ? !etcd::DoesRestoreStand(parting)
                              : has_objects_there || (!has_more && parting.second.total_writes >

@@ -36,6 +36,7 @@ void ForEachOptionalField(Report& report, const auto& act) {
   act("set_aside_writes", report.set_aside_writes);
   act("target", report.target);
   act("addresses", report.addresses);
+  act("outvoted", report.is_outvoted);
 }
 
 json Encode(const auto& value) { return value; }

@@ -21,6 +21,9 @@ struct MemberReport {
   bool is_unreadable = false;  // so it is unknown whether it has data
   bool responds = false;
   bool serves = false;
+  // It follows a leader, but the majority has other data, and a comparison with them has not shown
+  // it to be better. Reports cannot show that, because they are made at different times.
+  bool is_outvoted = false;
   bool is_repairable = false;
   std::string obstacle;  // a problem of the node that neither a start nor a repair cures
   std::string loss;      // of a repair; may be empty

@@ -2,7 +2,6 @@
 
 #include <numeric>
 #include <ranges>
-#include <tuple>
 
 #include "rescue/etcd/compare/comparison_text.h"
 #include "rescue/etcd/compare/log_match.h"
@@ -11,6 +10,53 @@ namespace rescue::etcd {
 namespace {
 
 using Numbers = std::vector<std::size_t>;
+
+// The criteria within one history. An earlier one counts more, and the greater value is better.
+struct CopyRank {
+  bool can_be_kept = false;
+  bool has_writes = false;
+  bool is_member_or_needed = false;
+  bool has_no_alarm = false;
+  bool is_kept_current = false;
+  bool is_repair_loss_known = false;
+  std::uint64_t position_after_repair = 0;
+  bool is_intact = false;
+  std::uint64_t last_term = 0;
+  std::uint64_t last_index = 0;
+  bool is_voter = false;
+  std::uint64_t commit = 0;
+  std::uint64_t consistent_index = 0;
+  std::uint64_t revision = 0;
+
+  // NOLINTNEXTLINE(modernize-use-nullptr): there is no pointer here
+  auto operator<=>(const CopyRank&) const = default;
+};
+
+// The same between histories, each of which is represented by its best copy.
+struct HistoryRank {
+  bool can_be_kept = false;
+  bool has_writes = false;
+  bool is_not_outvoted = false;
+  bool has_no_alarm = false;
+  std::ptrdiff_t histories_not_preferred = 0;  // to this one
+  bool has_lossless_repair = false;
+  bool serves = false;
+  std::uint64_t writes_after_repair = 0;
+  bool is_member = false;
+  std::size_t members = 0;
+  bool is_intact = false;
+  bool is_readable = false;
+
+  // NOLINTNEXTLINE(modernize-use-nullptr): there is no pointer here
+  auto operator<=>(const HistoryRank&) const = default;
+};
+
+// Whether `copy` differs from a serving member of its cluster, and is known to be the wrong one.
+bool IsOutvotedBy(const Copy& copy, const Copy& other, const Parting& parting) {
+  if (!other.serves || other.is_damaged() || other.is_outvoted) return false;
+  return copy.is_outvoted ? parting.first.has_same_leader
+                          : copy.is_damaged() && parting.only_differs && parting.has_common_past;
+}
 
 class Ranker {
  public:
@@ -28,8 +74,10 @@ class Ranker {
     }
     for (Numbers& history : histories) {
       std::ranges::sort(history);
+      std::vector<CopyRank> ranks(copies_.size());
+      for (const std::size_t copy : history) ranks[copy] = RankOfCopy(copy, history);
       std::ranges::stable_sort(history, std::greater(),
-                               [&](std::size_t copy) { return WeightInHistory(copy); });
+                               [&](std::size_t copy) { return ranks[copy]; });
     }
     OrderHistories(histories);
     return std::move(notes_);
@@ -49,6 +97,7 @@ class Ranker {
         parting.relation = Relation::kOneHistory;
         if (a != b)
           parting = b < a ? Between(b, a).Reversed() : FindParting(copies_[a], copies_[b]);
+        if (IsOutvotedBy(copies_[a], copies_[b], parting)) standing(a).is_outvoted = true;
         standing(a).partings.push_back(std::move(parting));
       }
     }
@@ -132,24 +181,30 @@ class Ranker {
            });
   }
 
-  using CopyWeight = std::tuple<bool, bool, bool, bool, bool, std::uint64_t, bool, std::uint64_t,
-                                std::uint64_t, bool, std::uint64_t, std::uint64_t, std::uint64_t>;
-
-  CopyWeight WeightInHistory(std::size_t number) const {
+  // Whether it is an intact voter that gets all writes of its history from the leader.
+  bool IsKeptCurrent(std::size_t number, const Numbers& history) const {
     const Copy& copy = copies_[number];
-    return {CanBeKept(number),
-            standing(number).writes > 0,
-            !IsRemovedInVain(number),
-            !HasCorruptAlarm(copy, copies_),
-            IsRepairLossKnown(number),
-            Excess(standing(number).position, RepairLoss(number)),
-            copy.damage.empty(),
-            copy.last_term,
-            copy.last_index,
-            !copy.learner,
-            copy.commit,
-            copy.consistent_index,
-            copy.revision};
+    return copy.serves && !copy.is_damaged() && !copy.learner &&
+           std::ranges::all_of(
+               history, [&](std::size_t other) { return result_.Lost(number, other).none(); });
+  }
+
+  CopyRank RankOfCopy(std::size_t number, const Numbers& history) const {
+    const Copy& copy = copies_[number];
+    return {.can_be_kept = CanBeKept(number),
+            .has_writes = standing(number).writes > 0,
+            .is_member_or_needed = !IsRemovedInVain(number),
+            .has_no_alarm = !HasCorruptAlarm(copy, copies_),
+            .is_kept_current = IsKeptCurrent(number, history),
+            .is_repair_loss_known = IsRepairLossKnown(number),
+            .position_after_repair = Excess(standing(number).position, RepairLoss(number)),
+            .is_intact = copy.damage.empty(),
+            .last_term = copy.last_term,
+            .last_index = copy.last_index,
+            .is_voter = !copy.learner,
+            .commit = copy.commit,
+            .consistent_index = copy.consistent_index,
+            .revision = copy.revision};
   }
 
   // Copies of one member count once.
@@ -173,6 +228,7 @@ class Ranker {
   // Hashes outrank alarms, because a corrupt leader raises alarms for the intact followers.
   Suspicion FindSuspicion(const Numbers& history, const std::vector<Numbers>& histories) const {
     const std::size_t copy = history.front();
+    if (standing(copy).is_outvoted) return Suspicion::kOutvoted;
     Suspicion suspicion = Suspicion::kNone;
     for (const Numbers& rival : histories) {
       const Copy& witness = copies_[rival.front()];
@@ -195,7 +251,16 @@ class Ranker {
   }
 
   bool Serves(const Numbers& history) const {
-    return std::ranges::any_of(history, [&](std::size_t copy) { return copies_[copy].serves; });
+    return std::ranges::any_of(history, [&](std::size_t copy) {
+      return copies_[copy].serves && !SkipsWrites(copies_[copy]);
+    });
+  }
+
+  bool IsServingMajority(Numbers history, const Numbers& rival) const {
+    std::erase_if(history, [&](std::size_t copy) {
+      return !copies_[copy].serves || copies_[copy].is_damaged();
+    });
+    return CountMembers(history) > CountMembers(rival);
   }
 
   // Only the member that was restored may show that, and not those that have joined it since.
@@ -223,6 +288,8 @@ class Ranker {
         Parting& parting = standing(a).partings[b];
         take(first, second, parting.first);
         take(second, first, parting.second);
+        parting.first.is_serving_majority = IsServingMajority(one, other);
+        parting.second.is_serving_majority = IsServingMajority(other, one);
         standing(b).partings[a] = parting.Reversed();
       }
     }
@@ -245,6 +312,22 @@ class Ranker {
            notes_.suspicions[copy] == Suspicion::kNone;
   }
 
+  HistoryRank RankOfHistory(const Numbers& history, const std::vector<Numbers>& histories) const {
+    const std::size_t best = history.front();
+    return {.can_be_kept = CanBeKept(best),
+            .has_writes = standing(best).writes > 0,
+            .is_not_outvoted = notes_.suspicions[best] != Suspicion::kOutvoted,
+            .has_no_alarm = notes_.suspicions[best] != Suspicion::kCorruptAlarm,
+            .histories_not_preferred = std::ssize(histories) - CountBetter(history, histories),
+            .has_lossless_repair = IsRepairLossKnown(best) && RepairLoss(best) == 0,
+            .serves = Serves(history),
+            .writes_after_repair = Excess(standing(best).writes, RepairLoss(best)),
+            .is_member = !copies_[best].removed,
+            .members = CountMembers(history),
+            .is_intact = copies_[best].damage.empty(),
+            .is_readable = copies_[best].unreadable.empty()};
+  }
+
   void OrderHistories(std::vector<Numbers>& histories) {
     notes_.suspicions.resize(copies_.size());
     for (const Numbers& history : histories) {
@@ -254,28 +337,21 @@ class Ranker {
     for (std::size_t i = 0; i < histories.size(); ++i) {
       for (std::size_t j = 0; j < i; ++j) ShareWithinHistories(histories[i], histories[j]);
     }
-    std::vector<std::ptrdiff_t> better(copies_.size());
+    std::vector<HistoryRank> ranks(copies_.size());
     for (const Numbers& history : histories)
-      better[history.front()] = CountBetter(history, histories);
-    const auto weight = [&](const Numbers& history) {
-      const std::size_t best = history.front();
-      return std::tuple(
-          CanBeKept(best), standing(best).writes > 0, -std::to_underlying(notes_.suspicions[best]),
-          -better[best], IsRepairLossKnown(best) && RepairLoss(best) == 0, Serves(history),
-          Excess(standing(best).writes, RepairLoss(best)), !copies_[best].removed,
-          CountMembers(history), copies_[best].damage.empty(), copies_[best].unreadable.empty());
-    };
+      ranks[history.front()] = RankOfHistory(history, histories);
+    const auto rank = [&](const Numbers& history) { return ranks[history.front()]; };
     // Labels break a tie, so that the order of the arguments does not matter.
     std::ranges::stable_sort(histories, {}, [&](const Numbers& history) -> const std::string& {
       return copies_[history.front()].label;
     });
-    std::ranges::stable_sort(histories, std::greater(), weight);
+    std::ranges::stable_sort(histories, std::greater(), rank);
     result_.needs_choice =
         std::ranges::any_of(histories | std::views::drop(1), [&](const Numbers& rival) {
           return IsCandidate(rival.front()) &&
                  NeedsChoice(Between(histories[0].front(), rival.front()));
         });
-    notes_.is_tie = histories.size() > 1 && weight(histories[0]) == weight(histories[1]);
+    notes_.is_tie = histories.size() > 1 && rank(histories[0]) == rank(histories[1]);
     for (std::size_t number = 0; number < histories.size(); ++number) {
       for (const std::size_t copy : histories[number]) {
         standing(copy).history = number;

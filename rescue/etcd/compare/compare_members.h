@@ -11,7 +11,8 @@
 //
 // Within one history the order is Raft's (Raft paper 5.4.1): the copy that has more of the entries
 // that no later leader has replaced comes first, less the writes that its repair loses. A copy whose
-// repair is impossible or unknown, or that has a CORRUPT alarm, comes after the others.
+// repair is impossible or unknown, or that has a CORRUPT alarm, comes after the others. An intact
+// member that serves comes first however early its report was made, because it follows the leader.
 //
 // Where two histories both have objects of their own, none is recommended, and the operator chooses.
 #pragma once
@@ -40,6 +41,7 @@ struct Standing {
   // An intact copy whose database this corrupt copy's WAL continues. `apply --from` with that
   // database repairs this copy without a loss.
   std::optional<std::size_t> base;
+  bool is_outvoted = false;  // Its report says so, and that of a serving member agrees.
 };
 
 // Copies are named by their positions in `survivors`.
@@ -69,8 +71,9 @@ struct Comparison {
 Comparison Compare(std::vector<Copy> copies);
 
 // Returns a line for each history, or unreadable copy, that has writes which `kept` lacks: "2 objects
-// that only m1 and m2 have: 2 Secrets in shop".
-std::vector<std::string> DescribeLosses(const Comparison& comparison, std::size_t kept);
+// that only m1 and m2 have: 2 Secrets in shop". The copies in `except` are left out.
+std::vector<std::string> DescribeLosses(const Comparison& comparison, std::size_t kept,
+                                        const std::vector<std::size_t>& except = {});
 
 // The same with one line for each key.
 std::vector<std::string> ListLostKeys(const Comparison& comparison, std::size_t kept);

@@ -35,6 +35,8 @@ std::string WhyBehind(const Comparison& comparison, std::size_t after, std::size
   }
   if (!worse.damage.empty() && best.damage.empty())
     return "it needs a repair: " + WithoutCode(worse.damage.front());
+  if (worse.is_damaged() && !best.is_damaged()) return "its database is corrupt";
+  if (comparison.Lost(first, after).has_same_leader) return "it serves in the same cluster";
   if (worse.repair_loss.value_or(0) > best.repair_loss.value_or(0)) {
     return "its repair would lose more writes";
   }
@@ -70,6 +72,8 @@ std::string WhyAfter(const Comparison& comparison, const RankingNotes& notes, st
   if (notes.suspicions[after] == Suspicion::kCorruptAlarm) {
     return "etcd has raised a CORRUPT alarm for this member";
   }
+  if (comparison.standings[after].is_outvoted && !worse.damage.empty())
+    return "it is corrupt: " + WithoutCode(worse.damage.front());
   if (notes.suspicions[after] == Suspicion::kOutvoted) {
     return fmt::format(
         "its data differs from that of the majority{}",
@@ -158,7 +162,8 @@ void WarnAboutRecommended(Comparison& comparison) {
     // The database of etcd 3.4 records no term, but all entries that it has applied were committed.
     const bool is_ahead =
         other.has_log && best.has_log ? LogAhead(other, best) : other.last_index > best.last_index;
-    if (!is_ahead) continue;
+    if (!is_ahead || (best.serves && comparison.Lost(*comparison.recommended, number).none()))
+      continue;
     comparison.warnings.push_back(
         fmt::format("{} is not recommended, but its Raft log ends later ({}): entries that exist "
                     "only in that log would be lost",
@@ -275,12 +280,14 @@ struct Holders {
   std::vector<std::string> labels = {};
 };
 
-std::vector<Holders> FindHolders(const Comparison& comparison, std::size_t kept) {
+std::vector<Holders> FindHolders(const Comparison& comparison, std::size_t kept,
+                                 const std::vector<std::size_t>& except = {}) {
   std::vector<Holders> all;
   for (std::size_t number = 0; number < comparison.survivors.size(); ++number) {
     std::vector<std::size_t> copies = comparison.History(number);
-    std::erase_if(copies,
-                  [&](std::size_t copy) { return !comparison.Lost(kept, copy).is_given_up(); });
+    std::erase_if(copies, [&](std::size_t copy) {
+      return !comparison.Lost(kept, copy).is_given_up() || compat::Contains(except, copy);
+    });
     if (copies.empty()) continue;
     Holders& holders = all.emplace_back();
     holders.fullest = std::ranges::max(copies, {}, [&](std::size_t copy) {
@@ -349,10 +356,11 @@ void ExplainRanking(const RankingNotes& notes, Comparison& comparison) {
   }
 }
 
-std::vector<std::string> DescribeLosses(const Comparison& comparison, std::size_t kept) {
+std::vector<std::string> DescribeLosses(const Comparison& comparison, std::size_t kept,
+                                        const std::vector<std::size_t>& except) {
   std::vector<std::string> losses;
   const std::string& name = comparison.survivors[kept].label;
-  for (const Holders& holders : FindHolders(comparison, kept)) {
+  for (const Holders& holders : FindHolders(comparison, kept, except)) {
     const Copy& copy = comparison.survivors[holders.fullest];
     const OwnPart& lost = comparison.Lost(kept, holders.fullest);
     if (!copy.unreadable.empty()) {
@@ -388,8 +396,9 @@ std::vector<Choice> ListChoices(const Comparison& comparison) {
                             comparison.standings[better.kept].base;
       const bool is_open =
           comparison.needs_choice && NeedsChoice(comparison.Between(better.kept, copy));
-      return comparison.standings[copy].writes == 0 ||
-             (is_whole && !is_open && comparison.Lost(better.kept, copy).none());
+      const OwnPart& lost = comparison.Lost(better.kept, copy);
+      return comparison.standings[copy].writes == 0 || comparison.standings[copy].is_outvoted ||
+             (is_whole && !is_open && (lost.none() || lost.has_only_maybe_deleted()));
     });
     if (is_contained) continue;
     std::string text = DescribeKeeping(comparison, copy);

@@ -83,6 +83,7 @@ struct Copy {
   std::uint64_t unapplied_writes = 0;  // in the WAL, at most
   // The names of running members whose data was seen to differ from this copy's.
   std::vector<std::string> differs_from;
+  bool is_outvoted = false;  // as in causes::MemberReport
 
   // How many writes before its position a repair loses. Absent if that was not worked out, or if
   // no strategy can repair this data.
@@ -102,6 +103,8 @@ struct Copy {
   std::vector<std::string> partner_urls;
 
   bool usable() const { return has_log || has_backend; }
+  // In the report of an earlier release, only the keys may show the damage.
+  bool is_damaged() const { return !damage.empty() || (keys && keys->is_corrupt); }
   // Whether it has every write that its cluster has committed.
   bool is_current() const { return is_running && serves; }
 };

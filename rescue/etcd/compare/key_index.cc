@@ -59,7 +59,11 @@ std::string_view KeyIndex::NameOf(std::uint64_t key) const {
 }
 
 KeyVersion* KeyIndex::Find(std::uint64_t key) {
-  std::vector<KeyVersion>& shard = shards[ShardOf(key)];
+  return const_cast<KeyVersion*>(std::as_const(*this).Find(key));
+}
+
+const KeyVersion* KeyIndex::Find(std::uint64_t key) const {
+  const std::vector<KeyVersion>& shard = shards[ShardOf(key)];
   const auto found = std::ranges::lower_bound(shard, key, {}, &KeyVersion::key);
   return found == shard.end() || found->key != key ? nullptr : &*found;
 }

@@ -20,6 +20,8 @@ struct KeyVersion {
   bool is_presumed : 1 = false;
   // The WAL was searched, and does not have this value.
   bool is_unlogged : 1 = false;
+  // A later request in the same WAL has given the key the state that it has in the cluster.
+  bool is_superseded : 1 = false;
   bool has_lease : 1 = false;
   std::uint64_t created : 48 = 0;  // 0 for a deletion
   std::uint16_t group = 0;         // in KeyIndex::groups
@@ -112,6 +114,7 @@ struct KeyIndex {
   std::string_view NameOf(std::uint64_t key) const;
   // Returns the key's newest write, or null.
   KeyVersion* Find(std::uint64_t key);
+  const KeyVersion* Find(std::uint64_t key) const;
   bool Contains(const KeyVersion& write) const;
   std::uint64_t CountLiveKeys() const;
 };

@@ -132,7 +132,8 @@ class KeyLossFinder {
     } else if (is_common && (can_have_had || kept_.index.is_corrupt)) {
       // What a corrupt copy lacks of the common past is the loss of its repair.
       if (!is_live_there && !kept_.index.is_corrupt) deleted_.Add(write);
-    } else if ((write.is_presumed && is_tail_void_) || IsCorrupt(write, theirs)) {
+    } else if ((write.is_presumed && is_tail_void_) || write.is_superseded ||
+               IsCorrupt(write, theirs)) {
       ++loss_.unproven;
     } else {
       const bool is_in_both =

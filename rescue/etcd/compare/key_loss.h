@@ -30,14 +30,14 @@ struct KeyLoss {
   KeySet revived;  // The copy that is given up has deleted them, and the kept one has not.
   KeySet deleted;  // The kept copy has deleted them. See OwnPart::loses_deleted.
   std::uint64_t heartbeats = 0;
-  std::uint64_t unproven = 0;  // keys that differ, but are corrupt or were never committed
+  std::uint64_t unproven = 0;  // keys that differ, but are corrupt, stale or uncommitted
   std::uint64_t newest = 0;    // the revision of the last missing or changed key, without bumps
   bool is_complete = true;     // false if a summary or corruption may hide further keys
   bool may_hide_deletions = false;  // of keys that a summary does not list
   bool is_kubernetes = false;
 
-  // A change that the kept copy may have replaced does not count.
-  std::uint64_t objects() const { return missing.count + changed.certain(); }
+  // The keys that are proven to be lost.
+  std::uint64_t certain() const { return missing.certain() + changed.certain() + revived.count; }
   bool any() const { return missing.count + changed.count + revived.count > 0; }
 };
 

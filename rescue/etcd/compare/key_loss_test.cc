@@ -96,18 +96,29 @@ TEST_CASE("KeysAreGroupedByPrefixAndAnApiServerMayHaveAnyPrefix") {
         "1 object: 1 Secret in shop");
 }
 
-TEST_CASE("AKeyThatTheLaterCopyLacksLeavesTheRelationUnknown") {
+TEST_CASE("AKeyThatTheLaterCopyLacksMayHaveBeenDeleted") {
   const Branch behind = Branch(Shop()).Put("/registry/pods/shop/p");
   const Branch ahead = Branch(behind).Delete("/registry/pods/shop/p").Beat(90).Compact();
   Copy member = AtEntry(behind.OnDisk("A"), 400);
   Copy cluster = AtEntry(ahead.Serving("B"), 500);
   const Parting unknown = FindParting(member, cluster);
-  CHECK(unknown.relation == Relation::kUnknown);
+  CHECK((unknown.is_one_history() && unknown.first.has_only_maybe_deleted()));
+  // A backup is no member whose leader has decided about this one's writes.
+  CHECK(FindParting(member, ahead.OnDisk("B")).relation == Relation::kUnknown);
   CHECK(DescribeLoss(unknown.first, "B") == "1 object: 1 Pod in shop, which B may have deleted");
 
+  SECTION("which counts for a member that serves by itself, unless that skips all writes") {
+    member.serves = true;
+    ++member.cluster_id;
+    CHECK(HasObjectsToLose(FindParting(member, cluster)).is_yes());
+    member.damage = {"its WAL was deleted, and etcd has created a new one"};
+    member.origin = LogOrigin::kBootstrap;
+    member.last_index = member.commit = 6;
+    CHECK(FindParting(member, cluster).first.has_only_maybe_deleted());
+  }
   SECTION("unless the leader remembers where that log has ended") {
     cluster.followers = {{1, 0, 390}};
-    CHECK(FindParting(member, cluster).relation == Relation::kUnknown);
+    CHECK(FindParting(member, cluster).first.has_only_maybe_deleted());
     cluster.followers = {{1, 400, 401}};
     CHECK(FindParting(member, cluster).first.writes.none());
   }

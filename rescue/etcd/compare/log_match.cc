@@ -143,6 +143,10 @@ std::uint64_t WritesAfterEntry(const Copy& copy, std::uint64_t index) {
   return bound;
 }
 
+bool SkipsWrites(const Copy& copy) {
+  return copy.has_log && !copy.damage.empty() && copy.consistent_index > copy.last_index;
+}
+
 bool HaveOtherIds(const Copy& a, const Copy& b) {
   return a.cluster_id != 0 && b.cluster_id != 0 && a.cluster_id != b.cluster_id;
 }

@@ -28,6 +28,8 @@ std::optional<std::uint64_t> FirstConflict(const Copy& a, const Copy& b);
 std::uint64_t LastEntryOf(const Copy& copy);
 // Returns how many writes the entries after `index` hold at most.
 std::uint64_t WritesAfterEntry(const Copy& copy, std::uint64_t index);
+// Whether its database is ahead of its WAL. etcd then applies no write, even if it has a leader.
+bool SkipsWrites(const Copy& copy);
 bool HaveOtherIds(const Copy& a, const Copy& b);
 
 }  // namespace rescue::etcd

@@ -87,6 +87,12 @@ std::string DescribeKinds(const KeySet& keys) {
   return ListGroups(keys, MergeGroups(keys, /*by_first_directory=*/false));
 }
 
+std::string DescribeMaybeDeleted(const OwnPart& part, std::string_view holder,
+                                 std::string_view kept) {
+  const std::string doubt = fmt::format(" that {} lacks, and may have deleted since", kept);
+  return fmt::format("{} has {}", holder, DescribeKeys(part.keys->missing, doubt));
+}
+
 std::string Describe(const WriteCount& writes) {
   const auto counted = [](std::uint64_t count) { return Plural(count, "# write", "# writes"); };
   if (writes.none()) return "no writes";

@@ -15,6 +15,11 @@ std::string Describe(const WriteCount& writes);
 std::string DescribeLoss(const OwnPart& lost, std::string_view kept,
                          const std::vector<std::string>& holders = {});
 
+// "m2 has 1 object that the cluster lacks, and may have deleted since: 1 Pod in shop". The part must
+// have keys.
+std::string DescribeMaybeDeleted(const OwnPart& part, std::string_view holder,
+                                 std::string_view kept);
+
 // "4 Secrets and 2 Deployments in shop"
 std::string DescribeKinds(const KeySet& keys);
 

@@ -239,6 +239,11 @@ class CopyPair {
     return own.certain != other.certain ? own.certain < other.certain : own.last <= other.last;
   }
 
+  // A cluster's first transactions may have written all the records that remain unchanged.
+  bool HaveCommonRecords() const {
+    return parting_.has_common_past || match_.identical > KeyMatch::kWritesOfAnyCluster;
+  }
+
   // For a pair in which nothing shows a fork.
   void FindLag() {
     const bool is_first_behind = IsBehind(a_, b_);
@@ -259,14 +264,33 @@ class CopyPair {
                             (behind.copy.has_backend || has_keys_) && behind.is_counted());
     if (is_proven) RaiseShared(std::min(behind.certain, ahead.last));
     if (has_keys_) part.keys = FindKeyLoss(behind.keys(), ahead.keys(), match_, is_tail_void);
-    const bool is_plausible = has_keys_ && parting_.has_common_past && part.keys->objects() == 0 &&
-                              part.keys->revived.count == 0 &&
+    const bool is_plausible = has_keys_ && HaveCommonRecords() && part.keys->certain() == 0 &&
+                              (part.keys->missing.count == 0 || is_tail_void) &&
                               (part.keys->is_complete || !behind.copy.keys->gap.empty());
     if (!is_proven && !is_plausible) return;
     parting_.relation = Relation::kOneHistory;
     part.only_lags =
         is_tail_void || behind.last == behind.certain || (part.keys && !part.keys->any());
     is_lag_proven_ = is_proven && (is_tail_void || behind.last == behind.certain);
+    // The report of a member that serves is only behind because it was made earlier.
+    if (ServesInClusterOf(behind.copy, ahead.copy) && !behind.copy.is_running)
+      (is_first_behind ? parting_.second : parting_.first).only_lags = true;
+  }
+
+  bool ServesInClusterOf(const Copy& own, const Copy& other) const {
+    return own.serves && !parting_.is_explained && !logs_.breaks_raft && HasRunIn(own, other) &&
+           HasRunIn(other, own);
+  }
+
+  // A rescue of the other copy is a fork too, but it gives this one no writes of its own.
+  bool MayBeEarlier(const PairSide& own, const PairSide& other, const OwnPart& part) const {
+    if (!HaveCommonRecords()) return false;
+    const bool has_only_wrong_values =
+        match_.different && !match_.forked && !match_.has_other_writes;
+    if ((parting_.differs && !has_only_wrong_values) || logs_.breaks_raft) return false;
+    if (part.has_same_leader || part.only_lags) return true;
+    const bool has_gone_on = own.copy.serves ? part.serves : own.copy.alone;
+    return !has_gone_on && !HasOwnBump(own.copy, other.copy) && part.writes.at_least == 0;
   }
 
   WriteCount CountOwn(const PairSide& own, const PairSide& other) const {
@@ -313,7 +337,8 @@ class CopyPair {
 
   void Complete(const PairSide& own, const PairSide& other, OwnPart& part) const {
     part.total_writes = own.last - 1;
-    part.serves = own.copy.serves;
+    part.serves = own.copy.serves && !SkipsWrites(own.copy);
+    part.has_same_leader = own.copy.serves && ServesInClusterOf(other.copy, own.copy);
     if (!is_lag_proven_ || !(part.only_lags || HaveSameWrites()))
       part.writes = CountOwn(own, other);
     // Somewhere there is a difference, or there may be, so neither is known to contain the other.
@@ -321,13 +346,20 @@ class CopyPair {
     if (is_hidden && part.writes.none() && part.total_writes > 0)
       part.writes = WriteCount::Unknown();
     if (!has_keys_) return;
-    if (!part.keys) part.keys = FindKeyLoss(own.keys(), other.keys(), match_);
+    if (!part.keys) {
+      part.keys =
+          FindKeyLoss(own.keys(), other.keys(), match_, /*is_tail_void=*/part.has_same_leader);
+    }
+    part.may_be_earlier = MayBeEarlier(own, other, part);
     const bool has_own_writes = !part.none();
     part.has_own_users = HasOwnUsers(own, other, part.only_lags);
     if (has_own_writes && part.keys->may_hide_deletions) part.keys->is_complete = false;
     if (has_own_writes) return;
-    part.keys->unproven += part.keys->missing.count + part.keys->changed.count;
-    part.keys->missing = part.keys->changed = part.keys->revived = {};
+    // Where a lag is only assumed, the objects that the other copy may have deleted are still named.
+    if (part.writes.none() || part.has_same_leader || part.keys->missing.certain() > 0)
+      part.keys->unproven += std::exchange(part.keys->missing, {}).count;
+    part.keys->unproven += part.keys->changed.count;
+    part.keys->changed = part.keys->revived = {};
     part.keys->heartbeats = 0;
   }
 

@@ -6,7 +6,8 @@
 //
 // A copy that is far behind may share neither its last writes nor a WAL entry with the other. It
 // counts as lagging if they have a common past, nothing contradicts that, and the other has all its
-// later objects. Its count of writes then still includes those that could not be matched.
+// later objects, or is a member that may have deleted them. Its count of writes then still includes
+// those that could not be matched.
 #pragma once
 
 #include "rescue/etcd/compare/copy.h"
@@ -38,17 +39,31 @@ struct OwnPart {
   WriteCount writes = {};
   std::optional<KeyLoss> keys = {};  // absent unless the keys of both are known
   std::uint64_t total_writes = 0;    // in its whole history
+  // The other copy has all its writes, or gets them from their common leader.
   bool only_lags = false;
+  // The two have a common past, and nothing shows that this copy has left the other's history.
+  bool may_be_earlier = false;
   bool has_own_users = false;  // changes to users, roles or authentication
   // It has traces of a restore that the other copy is not known to continue. That only raises a question.
   bool may_be_restore = false;
   bool is_restore = false;  // Our own record says that it has replaced the other copy.
   bool serves = false;
+  bool has_same_leader = false;      // Both serve as members of one cluster.
+  bool is_serving_majority = false;  // It is intact, and more members have its history.
 
   bool none() const { return (writes.none() || only_lags) && !has_own_users; }
+  // An object that the other copy may have deleted counts only if this is no earlier state of that.
+  bool loses_objects() const {
+    return keys && (keys->certain() > 0 || (keys->missing.count > 0 && !may_be_earlier));
+  }
+  // Whether all that it has to lose are such objects. They are named, and decide nothing.
+  bool has_only_maybe_deleted() const {
+    return keys && keys->missing.count > 0 && !loses_objects() && !loses_deleted() &&
+           !has_own_users && !may_be_restore;
+  }
   // Whether it has objects that the other history has deleted, and is not just an earlier state of that.
   bool loses_deleted() const {
-    return keys && keys->deleted.count > 0 && !only_lags &&
+    return keys && keys->deleted.count > 0 && !only_lags && !has_same_leader &&
            (may_be_restore || serves || writes.at_least > 0);
   }
   // Whether there is anything to say about giving it up.

@@ -9,6 +9,12 @@ namespace rescue::etcd {
 // does not matter, and heartbeats never count.
 Fact HasObjectsToLose(const Parting& parting);
 
+// Whether giving up the first copy loses keys, and so needs consent.
+bool LosesKeys(const Parting& parting);
+
+// Whether the first copy, a member, has to be weighed against the second, a cluster that serves.
+bool MayBeBetterThanCluster(const Parting& parting);
+
 // The order in which two histories are shown. Where NeedsChoice is true, it decides nothing.
 bool IsListedFirst(const Parting& parting);
 

@@ -309,4 +309,31 @@ void MarkUnloggedValues(const FileView& data, const Findings& findings, KeyIndex
   if (!read) mark_all(false);
 }
 
+void MarkSupersededWrites(const FileView& data, const Findings& findings, const Copy& cluster,
+                          Copy& member) {
+  if (!findings.log || !member.keys || !cluster.keys) return;
+  const auto log = raftlog::ReadLog(data, kLogDirectory, {.earlier = &*findings.log});
+  if (!log) return;
+  const auto leads_to = [](const Operation& operation, const KeyVersion* state) {
+    if (state == nullptr) return operation.kind == Operation::Kind::kDeletion;
+    return operation.kind == Operation::Kind::kPut &&
+           ChecksumOfValue(DigestOf(operation.value)) == state->value;
+  };
+  const auto marked = std::make_shared<KeyIndex>(*member.keys);
+  raftlog::EntryReader reader(data, *log);
+  for (const raftlog::EntryRef& entry : log->entries) {
+    const auto request = ReadKeyRequest(reader, entry);
+    if (!request) return;
+    if (!*request) continue;
+    ForEachWrite(**request, [&](const Operation& operation) {
+      KeyVersion* const write = marked->Find(HashOfKey(operation.key));
+      if (write == nullptr) return;
+      if (leads_to(operation, cluster.keys->Find(write->key))) write->is_superseded = true;
+      if (entry.index <= findings.LastIndex() && leads_to(operation, write))
+        write->is_superseded = false;
+    });
+  }
+  member.keys = marked;
+}
+
 }  // namespace rescue::etcd

@@ -2,7 +2,7 @@
 // in its WAL.
 #pragma once
 
-#include "rescue/etcd/compare/key_index.h"
+#include "rescue/etcd/compare/copy.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/mvcc/keyspace.h"
 #include "rescue/etcd/mvcc/replay.h"
@@ -34,5 +34,11 @@ AuthState AuthStateOf(const Users& users);
 // Sets KeyVersion::is_unlogged. The WAL has checksums, so it shows whether a record that differs
 // from another copy's was written or is corrupt.
 void MarkUnloggedValues(const FileView& data, const Findings& findings, KeyIndex& index);
+
+// Sets KeyVersion::is_superseded in the member's keys. A member that has diverged still gets its
+// leader's requests, but may skip or reject them. The WAL is read again for those that have arrived
+// since `findings`, because the cluster's keys were read later.
+void MarkSupersededWrites(const FileView& data, const Findings& findings, const Copy& cluster,
+                          Copy& member);
 
 }  // namespace rescue::etcd

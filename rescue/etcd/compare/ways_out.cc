@@ -9,9 +9,7 @@ namespace {
 bool IsProvenAhead(const Parting& parting) {
   const OwnPart& own = parting.first;
   if (own.writes.none() || own.only_lags) return false;
-  return own.writes.at_least > 0 ||
-         (own.keys &&
-          own.keys->missing.certain() + own.keys->changed.certain() + own.keys->revived.count > 0);
+  return own.writes.at_least > 0 || (own.keys && own.keys->certain() > 0);
 }
 
 WayOut WayByRepair(const OwnRepair& repair, std::span<const OtherSource> sources) {

@@ -1,6 +1,7 @@
 #include "rescue/live/cluster/running_copies.h"
 
 #include "rescue/advice/causes/local_copies.h"
+#include "rescue/etcd/compare/read_keys.h"
 #include "rescue/live/cluster/cluster_state.h"
 #include "rescue/live/cluster/member_checks.h"
 #include "rescue/live/cluster/member_client.h"
@@ -52,6 +53,14 @@ const etcd::KeyIndex* FindKeysToCompare(const causes::MemberState& other,
   return nullptr;
 }
 
+// This reads the whole WAL, so it is done only if this member seems to have keys of its own.
+void RuleOutLeadersWrites(const causes::MemberState& other, observe::Observation& observation) {
+  const etcd::Parting parting = causes::Weigh(causes::OwnCopy(observation.seen), other).parting;
+  if (parting.is_explained || !etcd::LosesKeys(parting)) return;
+  etcd::MarkSupersededWrites(*observation.target.data, *observation.findings, *other.data,
+                             observation.seen.data.summary);
+}
+
 void CompareWithMember(const Peer& peer, causes::MemberState& other,
                        observe::Observation& observation) {
   const TlsFiles files = ClientTlsFiles(observation.target);
@@ -72,6 +81,7 @@ void CompareWithMember(const Peer& peer, causes::MemberState& other,
   EtcdClient patient({LoadTlsForProbe(files), {}, {}});
   if (local != nullptr && AskKeys(patient, *url, *local, copy)) other.data = std::move(copy);
   other.are_keys_hidden = other.are_keys_hidden || patient.lacks_login();
+  RuleOutLeadersWrites(other, observation);
 }
 
 }  // namespace

@@ -10,6 +10,7 @@ namespace {
 using report::AnswerLine;
 
 constexpr std::size_t kKeysShown = 3;
+constexpr std::size_t kKeysInNote = 10;
 constexpr std::size_t kKeysInJson = 1000;
 constexpr std::string_view kKeepUnproven =
     "keep this directory: it is not proven that the cluster has all its writes";
@@ -72,19 +73,35 @@ void AddLossLines(const Loss& loss, bool lists_keys, std::vector<AnswerLine>& li
   lines.push_back({"choice", DescribeOtherChoice(loss)});
 }
 
+std::string FetchFromOldData(const Outcome& outcome) {
+  return causes::FetchCommand(ShellWord(outcome.directory), outcome.kept_directory).text();
+}
+
 // Returns an empty string if the old data has nothing that the cluster lacks.
 std::string FetchCommand(const Outcome& outcome) {
-  if (!outcome.is_verified || outcome.plan->continues() || !outcome.plan->loss.needs_consent())
-    return {};
-  return causes::FetchCommand(ShellWord(outcome.directory), outcome.kept_directory).text();
+  if (!outcome.is_verified || outcome.plan->continues()) return {};
+  const Loss& loss = outcome.plan->loss;
+  return loss.needs_consent() || loss.has_note() ? FetchFromOldData(outcome) : "";
+}
+
+std::string NoteOf(const Loss& loss) {
+  return etcd::DescribeMaybeDeleted(loss.parting.first, "this member", "the cluster");
+}
+
+void AddNote(const Outcome& outcome, bool lists_keys, std::vector<AnswerLine>& lines) {
+  const etcd::KeySet& keys = outcome.plan->loss.keys().missing;
+  lines.push_back({"note", NoteOf(outcome.plan->loss)});
+  const std::size_t shown = std::min(keys.names.size(), lists_keys ? SIZE_MAX : kKeysInNote);
+  for (const etcd::LostKey& key : std::span(keys.names).first(shown))
+    lines.push_back({"", Printable(key.name, 1000), true});
+  if (shown < keys.count) lines.push_back({"", fmt::format("and {} more", keys.count - shown)});
+  lines.push_back({"", "if you need any, fetch them from the old data afterwards:"});
+  lines.push_back({"", FetchFromOldData(outcome), true});
 }
 
 std::string_view AdviceOnOldData(const Loss& loss) {
   if (loss.is_proven_none()) return "delete this directory when you no longer need it";
-  if (loss.keys().missing.certain() + loss.keys().changed.certain() + loss.keys().revived.count >
-      0) {
-    return "keep this directory: it has writes that the cluster lacks";
-  }
+  if (loss.keys().certain() > 0) return "keep this directory: it has writes that the cluster lacks";
   return kKeepUnproven;
 }
 
@@ -96,7 +113,8 @@ nlohmann::json WritesToJson(const etcd::WriteCount& writes) {
 // Says how far the comparison with the cluster went.
 std::string DescribeComparison(const Loss& loss) {
   if (loss.is_proven_none()) return "the cluster has all of this member's writes";
-  if (loss.compared == 0 && !loss.gap.empty()) return "nothing: " + loss.gap;
+  if (loss.compared == 0 && !loss.gap.empty())
+    return (loss.is_wal_compared ? "only the WAL: " : "nothing: ") + loss.gap;
   const std::string keys = Plural(loss.compared, "# key", "# keys");
   std::string text = loss.gap.empty() ? Plural(loss.compared, "the only key", "all # keys")
                                       : fmt::format("{}; {}", keys, loss.gap);
@@ -132,6 +150,10 @@ nlohmann::json PlanToJson(const Outcome& outcome) {
       {"lost_key_count", plan.loss.lost_key_count()},
       {"cluster_has_all_writes", IsOldDataRedundant(plan)},
       {"comparison", plan.continues() ? "" : DescribeComparison(plan.loss)}};
+  if (plan.loss.has_note()) {
+    document["note"] = NoteOf(plan.loss);
+    document["keys"] = etcd::ToJson(plan.loss.keys());
+  }
   if (plan.loss.needs_consent()) {
     const etcd::Parting& parting = plan.loss.parting;
     document["lost"] = DescribeLoss(plan.loss);
@@ -153,6 +175,7 @@ std::vector<AnswerLine> DescribePlan(const Outcome& outcome, bool lists_keys) {
   if (!plan.loss.gap.empty() || (!plan.loss.needs_consent() && !plan.loss.is_proven_none())) {
     lines.push_back({"compared", DescribeComparison(plan.loss)});
   }
+  if (plan.loss.has_note()) AddNote(outcome, lists_keys, lines);
   for (const std::string& warning : plan.warnings) lines.push_back({"warning", warning});
   std::size_t number = 0;
   for (const std::string& step : StepsOf(outcome)) {

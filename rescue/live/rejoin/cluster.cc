@@ -297,6 +297,16 @@ Result<Cluster> ClusterWatcher::Survey() {
   return cluster;
 }
 
+ClusterMember ClusterWatcher::FindReference(const Cluster& cluster) const {
+  if (FindOwnMember(local_, cluster) != &cluster.leader()) return cluster.leader();
+  for (ClusterMember each : cluster.members) {
+    if (each.member.id == cluster.leader_id || each.member.is_learner) continue;
+    if (!each.status) AskMember(each);
+    if (cluster.FollowsLeader(each)) return each;
+  }
+  return cluster.leader();
+}
+
 Fact ClusterWatcher::ServesOtherCluster() const {
   const bool has_other_voters =
       compat::Contains(local_.others, false, &raftlog::Member::is_learner);

@@ -32,6 +32,9 @@ class ClusterWatcher {
   // Fills in the endpoint and status of a member, or the error.
   void AskMember(ClusterMember& each) const;
 
+  // Returns the voter whose data stands for the cluster's: the leader, unless that is this member.
+  ClusterMember FindReference(const Cluster& cluster) const;
+
   // Returns whether the local etcd has a leader in another cluster, which has further voters.
   Fact ServesOtherCluster() const;
 

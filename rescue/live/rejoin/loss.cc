@@ -5,12 +5,6 @@
 namespace rescue::rejoin {
 namespace {
 
-// A change that the cluster may have replaced counts only if the two are known to differ.
-bool LosesKeys(const Loss& loss) {
-  const etcd::KeyLoss& keys = loss.keys();
-  return loss.parting.differs ? keys.any() : keys.objects() + keys.revived.count > 0;
-}
-
 bool HasFurtherKeys(const Loss& found, const Loss& stated) {
   if (found.lost_key_count() > stated.lost_key_count()) return true;
   const std::vector<std::string> names = stated.lost_keys();
@@ -29,7 +23,7 @@ const etcd::KeyLoss& Loss::keys() const {
 
 std::vector<std::string> Loss::lost_keys() const {
   std::vector<std::string> names;
-  if (!LosesKeys(*this)) return names;
+  if (!LosesKeys(parting)) return names;
   for (const etcd::KeySet* set : {&keys().missing, &keys().changed, &keys().revived}) {
     for (const etcd::LostKey& key : set->names) names.push_back(key.name);
   }
@@ -37,11 +31,12 @@ std::vector<std::string> Loss::lost_keys() const {
 }
 
 std::uint64_t Loss::lost_key_count() const {
-  return LosesKeys(*this) ? keys().missing.count + keys().changed.count + keys().revived.count : 0;
+  return LosesKeys(parting) ? keys().missing.count + keys().changed.count + keys().revived.count
+                            : 0;
 }
 
 std::uint64_t Loss::unproven() const {
-  return keys().unproven + (LosesKeys(*this) ? 0 : keys().changed.count);
+  return keys().unproven + (LosesKeys(parting) ? 0 : keys().changed.count);
 }
 
 bool Loss::follows_restore() const {
@@ -49,25 +44,28 @@ bool Loss::follows_restore() const {
 }
 
 bool Loss::is_preferred() const {
-  if (follows_restore()) return false;
+  if (follows_restore() || (is_corrupt && parting.first.has_same_leader)) return false;
+  // What the cluster may have deleted or replaced is no proof, even where it needs consent.
+  const bool has_only_doubts = parting.has_common_past && keys().any() && keys().certain() == 0;
+  if (has_only_doubts && !parting.first.may_be_restore) return false;
   // A request that is only in the WAL may have failed, so its count alone proves nothing.
   const bool has_own_writes = (parting.first.writes.at_least > 0 && parting.first.matters()) ||
-                              LosesKeys(*this) || parting.second.total_writes == 0;
+                              LosesKeys(parting) || parting.second.total_writes == 0;
   const bool is_readable_restore = parting.first.may_be_restore && parting.first.keys;
-  return (has_own_writes || is_readable_restore) && etcd::HasObjectsToLose(parting).is_yes();
+  return (has_own_writes || is_readable_restore) && etcd::MayBeBetterThanCluster(parting);
 }
 
 bool Loss::needs_consent() const {
-  return LosesKeys(*this) || gap_may_hide_loss || parting.first.may_be_restore || is_preferred();
+  return LosesKeys(parting) || gap_may_hide_loss || parting.first.may_be_restore || is_preferred();
 }
 
 bool Loss::is_proven_none() const {
-  return !needs_consent() && gap.empty() && unproven() == 0 && keys().heartbeats == 0 &&
-         (parting.first.writes.none() || keys().deleted.count == 0);
+  return !needs_consent() && !has_note() && gap.empty() && unproven() == 0 &&
+         keys().heartbeats == 0 && (parting.first.writes.none() || keys().deleted.count == 0);
 }
 
 Loss WeighLoss(const etcd::Copy& member, const etcd::Copy& cluster, bool has_same_ids) {
-  Loss loss = {.parting = etcd::FindParting(member, cluster)};
+  Loss loss = {.parting = etcd::FindParting(member, cluster), .is_corrupt = member.is_damaged()};
   if (member.keys) {
     loss.compared = member.keys->CountLiveKeys();
     loss.gap = member.keys->gap;

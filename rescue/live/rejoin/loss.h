@@ -10,6 +10,8 @@ struct Loss {
   std::uint64_t compared = 0;  // keys; 0 too if equal hashes made that unnecessary
   std::string gap = {};        // why some local writes were not compared; may be empty
   bool gap_may_hide_loss = false;
+  bool is_wal_compared = false;  // to make up for the gap (wal_loss.h)
+  bool is_corrupt = false;
   bool is_beyond_repair = false;  // worked out only if the member is preferred
 
   // Empty if the keys were not compared.
@@ -25,6 +27,8 @@ struct Loss {
   bool is_preferred() const;
   bool is_better_copy() const { return is_preferred() && !is_beyond_repair; }
   bool needs_consent() const;
+  // Whether there are objects to name, although they need no consent.
+  bool has_note() const { return keys().missing.count > 0 && !needs_consent(); }
   // Returns whether the member's data is of no further use.
   bool is_proven_none() const;
 };

@@ -29,6 +29,53 @@ TEST_CASE("AStaleMemberLosesNothing") {
   CHECK((!compacted.needs_consent() && !compacted.is_proven_none()));
 }
 
+TEST_CASE("AnObjectThatTheClusterMayHaveDeletedIsNamedAndNeedsNoConsent") {
+  const Branch member = CommonPast().Put("job").Beat(6);
+  const Branch went_on = Branch(member).Delete("job").Put("next-job").Beat(6);
+  const Branch rescued = Branch(member).Bump(etcd::kRevisionUnit).Delete("job").Beat(6);
+  // This survivor has never had the object, but nothing shows that any more.
+  const Branch was_behind =
+      CommonPast().Bump(etcd::kRevisionUnit).Put("old0").Beat(60).Delete("old0");
+  for (const Branch& cluster : {went_on, rescued, was_behind}) {
+    const Loss loss = LossOf(member, cluster);
+    CHECK((!loss.needs_consent() && !loss.is_preferred() && !loss.is_proven_none()));
+    REQUIRE(loss.has_note());
+    CHECK(loss.keys().missing.names.at(0).name == "job");
+  }
+}
+
+TEST_CASE("TheRecordsOfOneTransactionAreEnoughOfACommonPastForThat") {
+  const Branch member = Branch().Put("a").AndPut("b").AndPut("c").Put("job");
+  CHECK(LossOf(member, Branch(member).Delete("job")).has_note());
+}
+
+TEST_CASE("SuchAnObjectNeedsConsentIfTheCopiesAreKnownToDiffer") {
+  const Loss loss =
+      LossOf(CommonPast().Put("job").Beat(6), CommonPast().Beat(3).Put("other").Beat(9));
+  CHECK(loss.lost_keys() == Keys{"job"});
+}
+
+TEST_CASE("SuchAnObjectNeedsConsentIfTheMemberHasRunAlone") {
+  etcd::Copy member = CommonPast().Put("job").OnDisk("member");
+  etcd::Copy cluster = CommonPast().Put("gone").Delete("gone").Beat(9).Serving("cluster");
+  member.member_id = 1;
+  cluster.member_id = 2;
+  CHECK(!WeighLoss(member, cluster, true).needs_consent());
+  member.alone = true;
+  CHECK(WeighLoss(member, cluster, true).lost_keys() == Keys{"job"});
+}
+
+TEST_CASE("AWrongValueDoesNotTurnADeletedObjectIntoALoss") {
+  const Branch past = CommonPast().Put("job");
+  etcd::Copy member = Branch(past).Corrupt("old3").OnDisk("member");
+  const etcd::Copy cluster = Branch(past).Delete("job").Put("next-job").Serving("cluster");
+  CHECK(!WeighLoss(member, cluster, true).is_preferred());
+  const auto marked = std::make_shared<etcd::KeyIndex>(*member.keys);
+  marked->Find(etcd::HashOfKey("old3"))->is_unlogged = true;
+  member.keys = marked;
+  CHECK(WeighLoss(member, cluster, true).has_note());
+}
+
 TEST_CASE("TheLossNamesTheKeysOfBothSides") {
   const Loss behind = LossAt(3, 30);
   CHECK(DescribeLoss(behind) == "3 keys under own");

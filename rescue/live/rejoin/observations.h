@@ -21,6 +21,7 @@ struct LocalMember : causes::JoiningMember {
   std::uint64_t revision = 0;
 
   bool is_running = false;
+  bool follows_leader = false;  // of the cluster to join
   node::Node host;
   std::string command;  // that runs this rejoin again
 };

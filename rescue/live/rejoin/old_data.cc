@@ -6,6 +6,7 @@
 #include "rescue/live/cluster/running_member.h"
 #include "rescue/live/rejoin/member_files.h"
 #include "rescue/live/rejoin/plan.h"
+#include "rescue/live/rejoin/wal_loss.h"
 #include "rescue/repair/datadir/rescue_records.h"
 
 namespace rescue::rejoin {
@@ -122,43 +123,95 @@ bool MatchHashes(const OldData& data, const std::string& endpoint, EtcdClient& c
   return true;
 }
 
+// A record that a running etcd is writing looks corrupt, but only once.
+Result<etcd::Findings> InspectBesideEtcd(const FileView& files,
+                                         const etcd::InspectOptions& options = {}) {
+  auto findings = etcd::Inspect(files, options);
+  const bool seems_corrupt =
+      findings && findings->log && findings->log->end.kind == raftlog::LogEndKind::kDamaged;
+  if (seems_corrupt) findings = etcd::Inspect(files, options);
+  return findings;
+}
+
 // Stale pages and flipped bits look like writes that the cluster lacks. Only the slow, full
-// inspection and the WAL tell them apart.
-void RuleOutCorruption(const OldData& data, etcd::Copy& member) {
-  const auto checked = etcd::Inspect(*data.files);
+// inspection and the WAL tell them apart. Returns that inspection, unless the keys cannot be read.
+std::optional<etcd::Findings> RuleOutCorruption(const OldData& data, etcd::Copy& member) {
+  auto checked = InspectBesideEtcd(*data.files);
   const auto keys = checked ? etcd::ReadKeys(*data.files, *checked) : nullptr;
-  if (!keys) return;
+  if (!keys) return std::nullopt;
   etcd::MarkUnloggedValues(*data.files, *checked, *keys);
   member.keys = keys;
   if (keys->is_corrupt) member.damage.push_back(keys->gap);
+  return *std::move(checked);
+}
+
+// Whether the records that cannot be recovered are all from the common past.
+bool HasReadOwnWrites(const etcd::Findings& checked, const etcd::Copy& member, const Loss& loss) {
+  const std::optional<std::uint64_t>& own_writes = loss.parting.first.writes.at_most;
+  if (!loss.parting.has_common_past || !own_writes) return false;
+  if (*own_writes == 0 || !member.keys->is_corrupt) return true;
+  const etcd::DatabaseLoss& lacking = checked.recovery.loss;
+  if (checked.amends.empty() || (lacking.has_gaps && lacking.gaps.empty())) return false;
+  return std::ranges::all_of(lacking.gaps, [&](const auto& gap) {
+    return gap.second <= etcd::Excess(member.keys->revision, *own_writes);
+  });
+}
+
+void TakeLossInWal(etcd::KeyLoss in_wal, Loss& loss) {
+  loss.gap_may_hide_loss = false;
+  loss.is_wal_compared = true;
+  if (in_wal.missing.count <= loss.keys().missing.count) return;
+  loss.parting.first.keys = std::move(in_wal);
+  loss.parting.first.may_be_earlier = !loss.parting.differs;
 }
 
 Result<Loss> CompareCopies(const OldData& data, const LocalMember& local, const Cluster& cluster,
-                           EtcdClient& client) {
-  const std::string& endpoint = cluster.leader().endpoint;
+                           const ClusterMember& reference, EtcdClient& client) {
+  const std::string& endpoint = reference.endpoint;
   const bool has_same_ids = HasSameIds(local, cluster);
   etcd::Copy member = etcd::DescribeCopy(*data.files, *data.findings, "this member", data.traces);
-  member.serves = local.serves_other_cluster.is_yes();
-  etcd::Copy theirs =
-      etcd::CopyAtRevision("the cluster", cluster.leader().status->revision, cluster.id);
+  member.serves = local.follows_leader || local.serves_other_cluster.is_yes();
+  etcd::Copy theirs = etcd::CopyAtRevision("the cluster", reference.status->revision, cluster.id);
   theirs.is_running = theirs.serves = true;
   std::vector<raftlog::Member> listed;
   std::ranges::transform(cluster.members, std::back_inserter(listed), &ClusterMember::member);
-  etcd::SetMembers(theirs, cluster.leader().member, listed);
-  live::AskPosition(client, endpoint, theirs);
+  etcd::SetMembers(theirs, reference.member, listed);
+  const auto ask_position = [&] {
+    // After a linearizable read, it has applied every entry that this member has seen committed.
+    if (local.is_running) (void)client.GetKey(endpoint, "/", 0);
+    live::AskPosition(client, endpoint, theirs);
+  };
+  ask_position();
   if (MatchHashes(data, endpoint, client, member, theirs))
     return WeighLoss(member, theirs, has_same_ids);
   member.keys = etcd::ReadKeys(*data.files, *data.findings);
   if (member.keys) RETURN_IF_ERROR(live::AskKeys(client, endpoint, *member.keys, theirs));
   Loss loss = WeighLoss(member, theirs, has_same_ids);
-  if (loss.lost_key_count() == 0 || !(has_same_ids || loss.parting.differs)) return loss;
-  RuleOutCorruption(data, member);
-  // A running etcd has gone on writing.
-  if (member.keys->revision > theirs.revision && local.is_running) {
-    live::AskPosition(client, endpoint, theirs);
-    RETURN_IF_ERROR(live::AskKeys(client, endpoint, *member.keys, theirs));
+  const bool may_be_corrupt = loss.lost_key_count() > 0 && (has_same_ids || loss.parting.differs);
+  const auto checked =
+      may_be_corrupt || loss.gap_may_hide_loss ? RuleOutCorruption(data, member) : std::nullopt;
+  if (checked) {
+    // A running etcd has gone on writing.
+    if (!theirs.keys || checked->LastIndex() > data.findings->LastIndex()) {
+      ask_position();
+      RETURN_IF_ERROR(live::AskKeys(client, endpoint, *member.keys, theirs));
+    }
+    if (!loss.parting.is_explained)
+      etcd::MarkSupersededWrites(*data.files, *checked, theirs, member);
+    loss = WeighLoss(member, theirs, has_same_ids);
+    if (loss.gap_may_hide_loss && HasReadOwnWrites(*checked, member, loss)) {
+      loss.gap_may_hide_loss = false;
+      return loss;
+    }
   }
-  return WeighLoss(member, theirs, has_same_ids);
+  if (has_same_ids || loss.gap.empty() || loss.lost_key_count() > 0 || !data.findings->log ||
+      local.is_alone) {
+    return loss;
+  }
+  if (!theirs.keys) RETURN_IF_ERROR(live::AskKeys(client, endpoint, {}, theirs));
+  if (auto in_wal = FindLossInWal(*data.files, *data.findings->log, *theirs.keys))
+    TakeLossInWal(*std::move(in_wal), loss);
+  return loss;
 }
 
 // A strategy that only lacks an option, such as the member's name, counts as a repair.
@@ -181,9 +234,16 @@ DataPosition OldData::Position() const {
   if (findings && findings->log) {
     const raftlog::Log& log = *findings->log;
     position = {log.metadata.cluster_id, log.metadata.node_id, log.last_index(), log.last_term()};
+    position.forced_at = findings->LedAloneFrom();
   }
   if (findings && findings->backend) position.revision = findings->backend->latest.main;
   return position;
+}
+
+bool OldData::IsInSameCluster(const DataPosition& earlier) const {
+  const DataPosition now = Position();
+  return now.cluster_id == earlier.cluster_id && now.member_id == earlier.member_id &&
+         now.last_index >= earlier.last_index && now.forced_at <= earlier.forced_at;
 }
 
 Result<OldData> ReadOldData(const datadir::Target& target) {
@@ -197,7 +257,7 @@ Result<OldData> ReadOldData(const datadir::Target& target) {
   OldData data;
   data.files = std::make_unique<UnmovedView>(*target.data, std::move(snap), std::move(wal));
   auto findings =
-      etcd::Inspect(*data.files, {.check_backend = false, .progress = {}, .partial = true});
+      InspectBesideEtcd(*data.files, {.check_backend = false, .progress = {}, .partial = true});
   if (!findings && findings.error().code == "no-data-directory") return data;
   if (!findings) return Fail(findings.error());
   if (const Error* const unknown = findings->Unknown(); unknown && unknown->code == "permission") {
@@ -240,10 +300,10 @@ void TakeFindings(const etcd::Findings& findings, LocalMember& local) {
 }
 
 Result<Loss> CompareWithCluster(const OldData& data, LocalMember local, const Cluster& cluster,
-                                EtcdClient& client) {
+                                const ClusterMember& reference, EtcdClient& client) {
   if (!data.findings || HoldsNoWrites(*data.files, *data.findings)) return Loss();
   TakeFindings(*data.findings, local);
-  auto loss = CompareCopies(data, local, cluster, client);
+  auto loss = CompareCopies(data, local, cluster, reference, client);
   if (!loss) {
     return Fail(
         std::move(loss.error().Within("cannot compare this member's keys with the cluster")));

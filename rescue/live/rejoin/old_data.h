@@ -14,6 +14,7 @@ struct DataPosition {
   std::uint64_t last_index = 0;
   std::uint64_t last_term = 0;
   std::uint64_t revision = 0;
+  std::uint64_t forced_at = 0;  // the last entry that has removed another member by force
 
   bool operator==(const DataPosition&) const = default;
 };
@@ -25,6 +26,8 @@ struct OldData {
   etcd::RescueTraces traces;
 
   DataPosition Position() const;
+  // Whether it is still the same member, and has not forced a new cluster since `earlier`.
+  bool IsInSameCluster(const DataPosition& earlier) const;
 };
 
 // `target` must be open, and outlive the result.
@@ -33,8 +36,8 @@ Result<OldData> ReadOldData(const datadir::Target& target);
 // Sets the fields of `local` that come from the data.
 void TakeFindings(const etcd::Findings& findings, LocalMember& local);
 
-// `cluster` must have been observed after `data` was read.
+// `cluster` must have been observed after `data` was read. `reference` is the member to ask.
 Result<Loss> CompareWithCluster(const OldData& data, LocalMember local, const Cluster& cluster,
-                                EtcdClient& client);
+                                const ClusterMember& reference, EtcdClient& client);
 
 }  // namespace rescue::rejoin

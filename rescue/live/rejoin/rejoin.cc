@@ -63,7 +63,8 @@ Error WithFilesTakenBack(Error refusal, MemberFiles& files, const Plan& plan) {
 
 Status Rejoin::StateLoss(const Cluster& cluster, const ClusterMember* own, Plan& plan) {
   const LocalMember& local = machine_.local;
-  ASSIGN_OR_RETURN(plan.loss, CompareWithCluster(machine_.data, local, cluster, *client_));
+  ASSIGN_OR_RETURN(plan.loss, CompareWithCluster(machine_.data, local, cluster,
+                                                 watcher_->FindReference(cluster), *client_));
   compared_ = machine_.data.Position();
   const bool serves_alone = own != nullptr && own->status && own->status->leader == own->member.id;
   const bool is_apart = serves_alone || local.cluster_id != cluster.id || plan.loss.needs_consent();
@@ -77,13 +78,17 @@ Status Rejoin::StateLoss(const Cluster& cluster, const ClusterMember* own, Plan&
 
 Status Rejoin::CompareAgain(Plan& plan, Membership& membership, bool even_if_unchanged) {
   ASSIGN_OR_RETURN(const OldData data, ReadOldData(machine_.target));
-  if (!even_if_unchanged && data.Position() == compared_) return {};
+  // The files of a follower change all the time, but only by its leader's writes.
+  bool& follows = machine_.local.follows_leader;
+  follows = follows && data.IsInSameCluster(compared_);
+  if (!even_if_unchanged && (follows || data.Position() == compared_)) return {};
   RETURN_IF_ERROR(membership.Repeat([&](Cluster cluster) -> Result<bool> {
     // This run's own removal of the member is no sign of another history.
     if (plan.listed && cluster.Find(plan.listed->id) == nullptr) {
       cluster.members.push_back({*plan.listed});
     }
-    ASSIGN_OR_RETURN(plan.loss, CompareWithCluster(data, machine_.local, cluster, *client_));
+    ASSIGN_OR_RETURN(plan.loss, CompareWithCluster(data, machine_.local, cluster,
+                                                   watcher_->FindReference(cluster), *client_));
     return true;
   }));
   compared_ = data.Position();
@@ -133,6 +138,7 @@ Status Rejoin::Observe(SecretBytes password) {
     ASSIGN_OR_RETURN(health, watcher_->CheckHealth(cluster, *own));
   }
   ASSIGN_OR_RETURN(Plan plan, MakePlan(local, cluster, health));
+  local.follows_leader = health != Health::kDown;
   if (!plan.continues()) {
     RETURN_IF_ERROR(StateLoss(cluster, own, plan));
     if (target.data) {
@@ -140,8 +146,8 @@ Status Rejoin::Observe(SecretBytes password) {
       outcome_.kept_directory = kept.path;
     }
   }
-  // diagnose has no login, so it would not see the loss, and would lead back here.
-  outcome_.to_keep = request_.user.empty()
+  // diagnose has no login, and does not read a corrupt member's keys. It would lead back here.
+  outcome_.to_keep = request_.user.empty() && !plan.loss.is_corrupt
                          ? Steps{{.command = outcome_.diagnose, .action = Action::kDiagnose}}
                          : causes::ComparisonSteps(plan.voters, plan.name, DiagnoseCommand(target));
   machine_.data = {};
@@ -204,7 +210,6 @@ Status Rejoin::CheckBeforeFirstChange(Plan& plan, const Progress& progress) {
   if (plan.loss.needs_consent() && machine_.local.is_running && is_on_node) {
     RETURN_IF_ERROR(datadir::RefuseUnsavedData(machine_.target));
   }
-  // The files of a member that follows the leader change all the time, by the cluster's writes.
   if (plan.was_serving && !consent_.was_prompted) return {};
   return CompareAgain(plan, membership, /*even_if_unchanged=*/consent_.was_prompted);
 }

@@ -48,6 +48,7 @@ class Observer {
     if (data.online->damage.empty()) return;
     seen().data.corruption.database = std::move(data.online->damage);
     seen().data.corruption.is_served = !data.online->is_fatal;
+    AddDamageToSummary();
   }
 
   void TakeError(const Error& error) {
@@ -121,10 +122,20 @@ class Observer {
     seen().data.summary = SummarizeData(target_, findings);
     // What a running etcd writes while it is read resembles damage.
     if (!is_settled) seen().data.summary.damage.clear();
+    AddDamageToSummary();
     if (seen().data.summary.alone && !seen().process.is_running &&
         datadir::CanUndoRescue(target_)) {
       seen().data.can_undo = true;
       seen().data.removed_by_rescue = datadir::ReadRescueRecords(target_).removed;
+    }
+  }
+
+  // The summary comes from one inspection, which beside a running etcd does not see all damage.
+  void AddDamageToSummary() {
+    const causes::Corruption& found = seen().data.corruption;
+    std::vector<std::string>& damage = seen().data.summary.damage;
+    for (const std::string& text : {found.database, found.wal, found.behind_snapshot}) {
+      if (damage.empty() && !text.empty()) damage.push_back(text);
     }
   }
 
@@ -188,6 +199,7 @@ class Observer {
       if (!full.findings || !full.is_settled) return;
       const bool needs_keys = data.summary.keys || options_.reads_keys;
       data.summary = SummarizeData(target_, *full.findings);
+      AddDamageToSummary();
       if (needs_keys) data.summary.keys = etcd::ReadKeys(*target_.data, *full.findings);
     }
     data.repair = AssessRepair(target_, needs_full_check ? *full.findings : *findings(),

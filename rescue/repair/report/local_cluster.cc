@@ -69,6 +69,7 @@ std::optional<causes::ClusterPlan> PlanToKeep(std::string_view keep,
   if (!plan || std::ranges::none_of(plan->steps | std::views::join, ChangesSomething)) {
     return std::nullopt;
   }
+  plan->note = procedures::ForThisMachine(std::move(plan->note), cluster);
   RewriteItems(plan->steps, cluster);
   RewriteItems(plan->later, cluster);
   return plan;

@@ -42,7 +42,7 @@ RESCUE_FIELDS(etcd::Copy, label, unreadable, cluster_id, member_id, member_name,
               server_version, has_log, is_log_intact, term, last_term, last_index, commit, terms,
               entry_samples, origin, replaced_cluster, has_logged_writes, last_change, serves,
               is_running, followers, has_backend, consistent_index, revision, compact_revision,
-              hash, keys, samples, bumps, unapplied_writes, differs_from, repair_loss,
+              hash, keys, samples, bumps, unapplied_writes, differs_from, is_outvoted, repair_loss,
               is_beyond_repair, learner, removed, alone, damage, corrupt_members, peer_urls,
               partner_urls);
 

@@ -114,6 +114,9 @@ SCENARIOS = {
         "The old members return hours after a rescue, with keys that were deleted since.",
         "existing 3.5 3 aged traffic hours off:m2+off:m3 visit:m1",
         "existing 3.5 3 aged traffic off:m2+off:m3 visit:m1"),
+    "wal-alone-after-rescue": Scenario(
+        "After the rescue, only its WAL shows that the member without a database merely lags.",
+        "existing 3.6 3 aged traffic hours db-empty:m2+gone:m3 visit:m1"),
     "leftover-beside-lost-database": Scenario(
         "The backup and the WAL have every write, and an earlier restore has left old data behind.",
         "existing 3.6 1 aged backup before-restore:m1 db-empty:m1",

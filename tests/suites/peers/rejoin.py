@@ -13,6 +13,7 @@ import shutil
 import subprocess
 
 import rejoin_checks
+import rejoin_diverged
 import rejoin_meanwhile
 from alarms import set_alarm
 from bench import check, folder, versions
@@ -72,9 +73,6 @@ def break_and_rejoin(cluster, member, breakage):
         if breakage is change_a_record:
             member.wait_ready()
             lost = member.check_refused("would-lose-writes")["rejoin"]["plan"]["lost_keys"]
-            # The writer's current request may be in this member's WAL before the leader has applied it.
-            if lost and lost[0].startswith("/written/"):
-                del lost[0]
             check(lost == ["/first/1?"], "the lost keys are %s" % lost)
             consent = ["--accept-loss"]
         done = member.rejoin("--yes", "--json", *consent, status=(0, 7) if breakage is roll_back else 0)
@@ -443,4 +441,7 @@ def groups():
         group("writes-at-prompt", rejoin_meanwhile.writes_at_prompt),
         group("writes-before-stop", rejoin_meanwhile.writes_before_stop),
         group("leftover-marker", rejoin_meanwhile.leftover_marker),
+        group("diverged-follower", rejoin_diverged.lacks_writes),
+        group("diverged-leader", rejoin_diverged.lacks_writes, is_leader=True),
+        group("other-compaction", rejoin_diverged.lacks_only_a_compaction),
         group("addresses-for-names", addresses_for_names)]

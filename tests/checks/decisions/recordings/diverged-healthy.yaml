@@ -162,7 +162,7 @@ commands:
                 under /data/. Keeping m1 loses 44 keys: 43 under /data/ and 1 under
                 probe; and changes to 1 key under /data/
       data      term 3, index 70; a repair would lose nothing on this disk
-      note      each history has data that the other lacks, so you have to choose one
+      note      only one history can be kept, so you have to choose
       next      on m1: etcd-rescue diagnose --json > m1.json
                 on m2: etcd-rescue diagnose --json > m2.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m3.json
@@ -298,7 +298,7 @@ commands:
                 under /data/. Keeping m1 loses 44 keys: 43 under /data/ and 1 under
                 probe; and changes to 1 key under /data/
       data      term 3, index 70; a repair would lose nothing on this disk
-      note      each history has data that the other lacks, so you have to choose one
+      note      only one history can be kept, so you have to choose
       next      on m1: etcd-rescue diagnose --json > m1.json
                 on m2: etcd-rescue diagnose --json > m2.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m3.json
@@ -463,7 +463,7 @@ commands:
       data      term 3, index 24; a repair would lose nothing on this disk
       also      etcd on m2 cannot start: this member was removed from its cluster.
       also      m2 has writes that its cluster lacks.
-      note      each history has data that the other lacks, so you have to choose one
+      note      only one history can be kept, so you have to choose
       next      on m1: etcd-rescue diagnose --json > m1.json
                 on m3: etcd-rescue diagnose --json > m3.json
                 here:  etcd-rescue diagnose /var/lib/etcd --endpoints=http://10.77.0.3:2379 --json > m2.json
@@ -522,7 +522,7 @@ commands:
       data      term 3, index 24; a repair would lose nothing on this disk
       also      etcd on m1 cannot start: this member was removed from its cluster.
       also      m1 has writes that its cluster lacks.
-      note      each history has data that the other lacks, so you have to choose one
+      note      only one history can be kept, so you have to choose
       next      on m2: etcd-rescue diagnose --json > m2.json
                 on m3: etcd-rescue diagnose --json > m3.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m1.json
@@ -558,7 +558,7 @@ commands:
       data      term 3, index 24; a repair would lose nothing on this disk
       also      etcd on m2 cannot start: this member was removed from its cluster.
       also      m2 has writes that its cluster lacks.
-      note      each history has data that the other lacks, so you have to choose one
+      note      only one history can be kept, so you have to choose
       next      on m1: etcd-rescue diagnose --json > m1.json
                 on m3: etcd-rescue diagnose --json > m3.json
                 here:  etcd-rescue diagnose /var/lib/etcd --endpoints=http://10.77.0.3:2379 --json > m2.json

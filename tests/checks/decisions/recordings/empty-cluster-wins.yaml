@@ -151,7 +151,7 @@ commands:
       data      term 2, index 106; a repair would lose nothing on this disk
       also      etcd on m3 cannot start: this member was removed from its cluster.
       also      m3 has writes that its cluster lacks.
-      note      each history has data that the other lacks, so you have to choose one
+      note      only one history can be kept, so you have to choose
       next      on m1: etcd-rescue diagnose --json > m1.json
                 on m2: etcd-rescue diagnose --json > m2.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m3.json
@@ -313,7 +313,7 @@ commands:
       data      term 2, index 106; a repair would lose nothing on this disk
       also      etcd on m3 cannot start: this member was removed from its cluster.
       also      m3 has writes that its cluster lacks.
-      note      each history has data that the other lacks, so you have to choose one
+      note      only one history can be kept, so you have to choose
       next      on m1: etcd-rescue diagnose --json > m1.json
                 on m2: etcd-rescue diagnose --json > m2.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m3.json
@@ -546,7 +546,7 @@ commands:
                 and changes to 1 key under /data/. Keeping m3 loses 14 keys under
                 /data/; and changes to 1 key under /data/
       data      term 2, index 21; a repair would lose nothing on this disk
-      note      each history has data that the other lacks, so you have to choose one
+      note      only one history can be kept, so you have to choose
       next      on m2: etcd-rescue diagnose --json > m2.json
                 on m3: etcd-rescue diagnose --json > m3.json
                 here:  etcd-rescue diagnose /var/lib/etcd --endpoints=https://10.77.0.3:2379 --json > m1.json

@@ -192,9 +192,8 @@ commands:
                 keeping this disk may undo a restore, and loses 59 keys under /data/;
                 and changes to 12 keys under /data/. Keeping m1 loses 24 keys under
                 /data/; and changes to 7 keys under /data/
+      cluster   m3 is running and has a leader; m1 belongs to another cluster
       data      term 3, index 88; a repair would lose nothing on this disk
-      note      if a common state is lost for good, stop etcd on m1 and m3 and recover
-                the best copy
       next      on m1: etcd-rescue diagnose --json > m1.json
                 on m3: etcd-rescue diagnose --json > m3.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m2.json
@@ -306,7 +305,7 @@ commands:
                 under /data/. Keeping m2 undoes the restore, and loses 59 keys under
                 /data/; and changes to 12 keys under /data/
       data      term 87810001, index 135; a repair would lose nothing on this disk
-      note      each history has data that the other lacks, so you have to choose one
+      note      only one history can be kept, so you have to choose
       next      on m2: etcd-rescue diagnose --json > m2.json
                 on m3: etcd-rescue diagnose --json > m3.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m1.json
@@ -374,9 +373,8 @@ commands:
                 keeping this disk may undo a restore, and loses 59 keys under /data/;
                 and changes to 12 keys under /data/. Keeping m1 loses 24 keys under
                 /data/; and changes to 7 keys under /data/
+      cluster   m2 is running and has a leader; m1 belongs to another cluster
       data      term 3, index 88; a repair would lose nothing on this disk
-      note      if a common state is lost for good, stop etcd on m1 and m2 and recover
-                the best copy
       next      on m1: etcd-rescue diagnose --json > m1.json
                 on m2: etcd-rescue diagnose --json > m2.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m3.json
@@ -394,9 +392,8 @@ commands:
                 keeping this disk may undo a restore, and loses 59 keys under /data/;
                 and changes to 12 keys under /data/. Keeping m1 loses 24 keys under
                 /data/; and changes to 7 keys under /data/
+      cluster   m3 is running and has a leader; m1 belongs to another cluster
       data      term 3, index 88; a repair would lose nothing on this disk
-      note      if a common state is lost for good, stop etcd on m1 and m3 and recover
-                the best copy
       next      on m1: etcd-rescue diagnose --json > m1.json
                 on m3: etcd-rescue diagnose --json > m3.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m2.json

@@ -172,8 +172,6 @@ commands:
       data      term 3, index 176; a repair would lose nothing on this disk
       also      etcd on m2 cannot start: this member was removed from its cluster.
       also      m2 has writes that its cluster lacks.
-      note      if their earlier data is lost for good, stop etcd on m1 and m3 and
-                recover the best copy
       next      on m1: etcd-rescue diagnose --json > m1.json
                 on m3: etcd-rescue diagnose --json > m3.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m2.json
@@ -266,8 +264,6 @@ commands:
       data      term 3, index 176; a repair would lose nothing on this disk
       also      etcd on m1 cannot start: this member was removed from its cluster.
       also      m1 has writes that its cluster lacks.
-      note      if their earlier data is lost for good, stop etcd on m2 and m3 and
-                recover the best copy
       next      on m2: etcd-rescue diagnose --json > m2.json
                 on m3: etcd-rescue diagnose --json > m3.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m1.json
@@ -292,8 +288,6 @@ commands:
       data      term 3, index 176; a repair would lose nothing on this disk
       also      etcd on m2 cannot start: this member was removed from its cluster.
       also      m2 has writes that its cluster lacks.
-      note      if their earlier data is lost for good, stop etcd on m1 and m3 and
-                recover the best copy
       next      on m1: etcd-rescue diagnose --json > m1.json
                 on m3: etcd-rescue diagnose --json > m3.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m2.json

@@ -186,9 +186,8 @@ commands:
                 keeping this disk loses 44 keys: 43 under /data/ and 1 under probe;
                 and changes to 3 keys under /data/. Keeping m1 loses 13 keys under
                 /data/; and changes to 3 keys under /data/
+      cluster   m3 is running and has a leader; m1 belongs to another cluster
       data      term 2, index 23; a repair would lose nothing on this disk
-      note      if a common state is lost for good, stop etcd on m1 and m3 and recover
-                the best copy
       next      on m1: etcd-rescue diagnose --json > m1.json
                 on m3: etcd-rescue diagnose --json > m3.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m2.json
@@ -301,7 +300,7 @@ commands:
                 a restore, and loses 44 keys: 43 under /data/ and 1 under probe; and
                 changes to 3 keys under /data/
       data      term 87810001, index 75; a repair would lose nothing on this disk
-      note      each history has data that the other lacks, so you have to choose one
+      note      only one history can be kept, so you have to choose
       next      on m2: etcd-rescue diagnose --json > m2.json
                 on m3: etcd-rescue diagnose --json > m3.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m1.json
@@ -368,9 +367,8 @@ commands:
                 keeping this disk loses 44 keys: 43 under /data/ and 1 under probe;
                 and changes to 3 keys under /data/. Keeping m1 loses 13 keys under
                 /data/; and changes to 3 keys under /data/
+      cluster   m2 is running and has a leader; m1 belongs to another cluster
       data      term 2, index 23; a repair would lose nothing on this disk
-      note      if a common state is lost for good, stop etcd on m1 and m2 and recover
-                the best copy
       next      on m1: etcd-rescue diagnose --json > m1.json
                 on m2: etcd-rescue diagnose --json > m2.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m3.json
@@ -388,9 +386,8 @@ commands:
                 keeping this disk loses 44 keys: 43 under /data/ and 1 under probe;
                 and changes to 3 keys under /data/. Keeping m1 loses 13 keys under
                 /data/; and changes to 3 keys under /data/
+      cluster   m3 is running and has a leader; m1 belongs to another cluster
       data      term 2, index 23; a repair would lose nothing on this disk
-      note      if a common state is lost for good, stop etcd on m1 and m3 and recover
-                the best copy
       next      on m1: etcd-rescue diagnose --json > m1.json
                 on m3: etcd-rescue diagnose --json > m3.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m2.json

@@ -147,7 +147,7 @@ commands:
                 under /data/. Keeping m1 loses 12 keys under /data/; and changes to 3
                 keys under /data/
       data      term 2, index 69; a repair would lose nothing on this disk
-      note      each history has data that the other lacks, so you have to choose one
+      note      only one history can be kept, so you have to choose
       next      on m1: etcd-rescue diagnose --json > m1.json
                 on m2: etcd-rescue diagnose --json > m2.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m3.json
@@ -282,7 +282,7 @@ commands:
                 under /data/. Keeping m1 loses 12 keys under /data/; and changes to 3
                 keys under /data/
       data      term 2, index 69; a repair would lose nothing on this disk
-      note      each history has data that the other lacks, so you have to choose one
+      note      only one history can be kept, so you have to choose
       next      on m1: etcd-rescue diagnose --json > m1.json
                 on m2: etcd-rescue diagnose --json > m2.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m3.json

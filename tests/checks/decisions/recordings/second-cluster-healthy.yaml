@@ -165,7 +165,7 @@ commands:
                 and changes to 6 keys under /data/. Keeping m2 loses 36 keys under
                 /data/; and changes to 6 keys under /data/
       data      term 3, index 52; a repair would lose nothing on this disk
-      note      each history has data that the other lacks, so you have to choose one
+      note      only one history can be kept, so you have to choose
       next      on m2: etcd-rescue diagnose --json > m2.json
                 on m3: etcd-rescue diagnose --json > m3.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m1.json
@@ -254,9 +254,8 @@ commands:
                 keeping this disk loses 36 keys under /data/; and changes to 6 keys
                 under /data/. Keeping m1 loses 89 keys: 88 under /data/ and 1 under
                 probe; and changes to 6 keys under /data/
+      cluster   m3 is running and has a leader; m1 runs as a separate cluster
       data      term 3, index 180; a repair would lose nothing on this disk
-      note      if a common state is lost for good, stop etcd on m1 and m3 and recover
-                the best copy
       next      on m1: etcd-rescue diagnose --json > m1.json
                 on m3: etcd-rescue diagnose --json > m3.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m2.json
@@ -325,9 +324,8 @@ commands:
                 keeping this disk loses 36 keys under /data/; and changes to 6 keys
                 under /data/. Keeping m1 loses 89 keys: 88 under /data/ and 1 under
                 probe; and changes to 6 keys under /data/
+      cluster   m2 is running and has a leader; m1 runs as a separate cluster
       data      term 3, index 180; a repair would lose nothing on this disk
-      note      if a common state is lost for good, stop etcd on m1 and m2 and recover
-                the best copy
       next      on m1: etcd-rescue diagnose --json > m1.json
                 on m2: etcd-rescue diagnose --json > m2.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m3.json
@@ -345,7 +343,7 @@ commands:
                 and changes to 6 keys under /data/. Keeping m2 loses 36 keys under
                 /data/; and changes to 6 keys under /data/
       data      term 3, index 52; a repair would lose nothing on this disk
-      note      each history has data that the other lacks, so you have to choose one
+      note      only one history can be kept, so you have to choose
       next      on m2: etcd-rescue diagnose --json > m2.json
                 on m3: etcd-rescue diagnose --json > m3.json
                 here:  etcd-rescue diagnose /var/lib/etcd --json > m1.json

@@ -1,0 +1,107 @@
+"""Members that follow one leader, but were restored from different backups. Their hashes cannot be
+compared, and their own files show no damage."""
+
+import concurrent.futures
+import contextlib
+import itertools
+import json
+import os
+import pathlib
+import shutil
+import threading
+
+from bench import check, versions
+from etcdlab.client import EtcdError, revision_of
+from etcdlab.cluster import initial_cluster
+from rejoin_lab import RejoinCluster
+
+
+def restore_with_older_last_member(cluster, version, change):
+    """The last member gets a backup from before `change`, and the others one from after it."""
+    first, bench = cluster.members[0], cluster.bench
+    pathlib.Path(bench.path("older.db")).write_bytes(first.client.snapshot())
+    change()
+    pathlib.Path(bench.path("newer.db")).write_bytes(first.client.snapshot())
+    tool = os.path.join(os.path.dirname(versions.program(version, "etcd")), "etcdutl")
+    for member, backup in zip(cluster.members, ("newer.db", "newer.db", "older.db")):
+        member.power_off()
+        shutil.rmtree(member.data)
+        bench.tool(tool if os.path.exists(tool) else cluster.etcdctl, "snapshot", "restore",
+                   bench.path(backup), "--data-dir", member.data, "--name", member.name,
+                   "--skip-hash-check", "--initial-cluster", initial_cluster(cluster.members),
+                   "--initial-advertise-peer-urls", member.peer_url)
+    cluster.start(3)
+
+
+def compact(member):
+    member.client.compact(revision_of(member.client.status()), physical=True)
+
+
+@contextlib.contextmanager
+def churn(member, compacts=False):
+    """Creates, updates and deletes keys through this member."""
+    stopping = threading.Event()
+
+    def run():
+        client = member.client
+        for number in itertools.takewhile(lambda _: not stopping.wait(0.01), itertools.count()):
+            with contextlib.suppress(OSError, EtcdError):  # The leader may change.
+                client.put(b"/jobs/%d" % number, b"new")
+                client.put(b"/status", b"%d" % number)
+                client.delete(b"/jobs/%d" % (number - 2))
+                if compacts:
+                    compact(member)
+
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        running = pool.submit(run)
+        try:
+            yield
+        finally:
+            stopping.set()
+        running.result()
+
+
+def check_advice(cluster, stale):
+    """Every node names the stale member, also if its report is the last one."""
+    files = []
+    for member in cluster.members:
+        report = member.run("diagnose", member.data, "--json", status=1).stdout
+        cause = json.loads(report)["diagnosis"]["causes"][0]
+        step = "etcd-rescue rejoin" if member is stale else "on %s: " % stale.name
+        check(cause["code"] == "members-diverged" and cause["next"].startswith(step), str(cause))
+        check("has diverged" in member.run("check", member.data, status=1).said, "check passes")
+        files.append(member.root + ".json")
+        pathlib.Path(files[-1]).write_text(report)
+    answer = stale.run("compare", *files, "--json", status=(0, 6))
+    plan = json.loads(answer.stdout)["compare"]["plan"]
+    actions = [step["action"] for step in plan["steps"] if step["command"]]
+    check(actions == ["rejoin", "diagnose"] and plan["kept"] != stale.name and not plan["lost"],
+          str(plan))
+
+
+def lacks_writes(bench, version, is_leader=False):
+    with RejoinCluster(bench, version, is_aged=False) as cluster:
+        first, _, stale = cluster.members
+        restore_with_older_last_member(cluster, version, lambda: cluster.write("later", 1))
+        cluster.make_leader(stale if is_leader else first)
+        compact(first)
+        check_advice(cluster, stale)
+        with churn(first):
+            check_advice(cluster, stale)
+            first.check_refused("member-healthy")
+            stale.rejoin("--yes")
+        return cluster.check_whole(stale, freeze=True)
+
+
+def lacks_only_a_compaction(bench, version):
+    with RejoinCluster(bench, version, is_aged=False) as cluster:
+        first, _, last = cluster.members
+        restore_with_older_last_member(cluster, version, lambda: compact(first))
+        with churn(first):
+            diagnosis = json.loads(last.run("diagnose", last.data, "--json").stdout)["diagnosis"]
+            check("hashes" in diagnosis["checked"], "the keys were not compared")
+            last.check_refused("member-healthy")
+        with churn(first, compacts=True):
+            for member in 2 * cluster.members:
+                member.run("diagnose", member.data)
+        return "members with equal keys are healthy, also while they write and compact"
