@@ -81,6 +81,7 @@ std::string FetchFromOldData(const Outcome& outcome) {
 std::string FetchCommand(const Outcome& outcome) {
   if (!outcome.is_verified || outcome.plan->continues()) return {};
   const Loss& loss = outcome.plan->loss;
+  if (loss.is_only_in_wal) return {};
   return loss.needs_consent() || loss.has_note() ? FetchFromOldData(outcome) : "";
 }
 
@@ -95,6 +96,10 @@ void AddNote(const Outcome& outcome, bool lists_keys, std::vector<AnswerLine>& l
   for (const etcd::LostKey& key : std::span(keys.names).first(shown))
     lines.push_back({"", Printable(key.name, 1000), true});
   if (shown < keys.count) lines.push_back({"", fmt::format("and {} more", keys.count - shown)});
+  if (outcome.plan->loss.is_only_in_wal) {
+    lines.push_back({"", "`etcd-rescue deleted --from` cannot fetch what is only in the old WAL"});
+    return;
+  }
   lines.push_back({"", "if you need any, fetch them from the old data afterwards:"});
   lines.push_back({"", FetchFromOldData(outcome), true});
 }
@@ -121,8 +126,8 @@ std::string DescribeComparison(const Loss& loss) {
   if (!loss.needs_consent() && loss.keys().heartbeats > 0)
     text += "; the cluster may lack some heartbeats";
   if (loss.unproven() == 0) return text;
-  return fmt::format("{}; {} probably corrupt here, or deleted or replaced in the cluster since",
-                     text, Plural(loss.unproven(), "# is", "# are"));
+  return fmt::format("{}; {} probably outdated or corrupt here", text,
+                     Plural(loss.unproven(), "# is", "# are"));
 }
 
 nlohmann::json PlanToJson(const Outcome& outcome) {

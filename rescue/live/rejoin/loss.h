@@ -11,6 +11,7 @@ struct Loss {
   std::string gap = {};        // why some local writes were not compared; may be empty
   bool gap_may_hide_loss = false;
   bool is_wal_compared = false;  // to make up for the gap (wal_loss.h)
+  bool is_only_in_wal = false;   // The keys come from that comparison.
   bool is_corrupt = false;
   bool is_beyond_repair = false;  // worked out only if the member is preferred
 

@@ -161,6 +161,7 @@ void TakeLossInWal(etcd::KeyLoss in_wal, Loss& loss) {
   loss.gap_may_hide_loss = false;
   loss.is_wal_compared = true;
   if (in_wal.missing.count <= loss.keys().missing.count) return;
+  loss.is_only_in_wal = true;
   loss.parting.first.keys = std::move(in_wal);
   loss.parting.first.may_be_earlier = !loss.parting.differs;
 }
