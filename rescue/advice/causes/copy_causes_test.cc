@@ -200,6 +200,8 @@ TEST_CASE("ABackupDoesNotGiveWayToAnEmptyClusterWithoutBothNumbers") {
         .error();
   };
   CHECK(refusal(2, 11).message.ends_with("that cluster has 2 writes, and the backup has 10"));
+  CHECK(TextOf(refusal(2, 11).steps)
+            .starts_with("do you want the backup instead, which loses up to 2 writes"));
   CHECK(TextOf(refusal(0, 0).steps).starts_with("stop etcd on m1 and m2"));
   CHECK(refusal(12, 11).steps.empty());
 

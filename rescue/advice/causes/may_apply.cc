@@ -125,11 +125,18 @@ Status CheckClusterAgainstBackup(const Situation& s, const RunningMembers& runni
     message += fmt::format(", and the backup has {}", parting.first.total_writes);
   }
   const std::string stop = "stop etcd on " + NamesOf(running.serving());
+  Steps steps = {{.sentence = stop, .action = Action::kStop}, OwnCommand(s, Action::kRestore)};
+  if (theirs > 0) {
+    steps.insert(steps.begin(),
+                 Heading(fmt::format("do you want the backup instead, which loses {} of that "
+                                     "cluster, and any later ones? If so",
+                                     etcd::Describe(etcd::WriteCount{0, theirs}))));
+  }
   return Overridable(WithSteps(
       Fail(ErrorKind::kRefused, kMembersAnswer, message,
            fmt::format("keep that cluster only if it has the data that you want; otherwise {}",
                        stop)),
-      {{.sentence = stop, .action = Action::kStop}, OwnCommand(s, Action::kRestore)}));
+      std::move(steps)));
 }
 
 Status CheckRunningMembers(const Situation& s, const RunningMembers& running,

@@ -46,7 +46,8 @@ class Advice:
     def asks_and_states_loss(self):
         """With --keep, the operator has already chosen between stated losses."""
         states_loss = self.answer["lost"] or any("which loses " in step for _, step in self.steps())
-        return "--keep" in self.command or bool(self.answer["question"] and states_loss)
+        asks = self.answer["question"] or self.answer.text("next").startswith("do you want ")
+        return "--keep" in self.command or bool(asks and states_loss)
 
 
 def notes_possible_loss(output):
