@@ -109,6 +109,9 @@ class Ranker {
     std::ranges::stable_sort(order, std::greater(), [&](std::size_t copy) {
       return std::pair(copies_[copy].cluster_id != 0, standing(copy).writes);
     });
+    // Only some reports may show that it differs, and it must not draw the others to its side.
+    std::ranges::stable_partition(order,
+                                  [&](std::size_t copy) { return !standing(copy).is_outvoted; });
     std::vector<Numbers> histories;
     for (const std::size_t copy : order) {
       // The first copy of a history has all that the others have, so it settles what is unknown.
