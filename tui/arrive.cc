@@ -113,7 +113,7 @@ std::vector<std::set<std::string>> NamesByCluster(const Model& model) {
   for (const FoundBackup& backup : model.backups) add({backup.members});
   if (model.proposal) {
     const etcd::Plan& plan = *model.proposal->outcome.plan;
-    add({{plan.survivor}, plan.removed});
+    add({{plan.cluster.survivor}, plan.cluster.removed});
   }
   return clusters;
 }

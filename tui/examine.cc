@@ -124,7 +124,7 @@ std::optional<Proposal> PlanOnBase(const Examined& newer, const Examined& base,
   if (!RunOnBase(request, request_for(base.place), observer, outcome) || outcome.apply_refusal) {
     return std::nullopt;
   }
-  if (outcome.plan->carried_entries == 0 && !outcome.plan->loss.none()) return std::nullopt;
+  if (outcome.plan->wal.carried_entries == 0 && !outcome.plan->loss.none()) return std::nullopt;
   Proposal proposal = MakeProposal(request.change, std::move(outcome));
   proposal.base = base.place;
   return proposal;

@@ -125,7 +125,7 @@ TEST_CASE("TheChoiceForAFullDatabaseSaysThatItCompacts") {
   Confirm(story);
   story.Work();
   REQUIRE(story.model.result_status);
-  CHECK(story.model.result.plan->compaction);
+  CHECK(story.model.result.plan->database.compaction);
 }
 
 TEST_CASE("ABackupThatWasFoundIsRestoredOntoAnEmptiedDisk") {
@@ -244,8 +244,8 @@ TEST_CASE("AnswersThatWereChangedOnTheWayBackCount") {
   story.Work();
   REQUIRE(story.model.screen == Screen::kConfirm);
   const auto& plan = *story.model.proposal->outcome.plan;
-  CHECK(plan.survivor.peer_urls == std::vector<std::string>{"https://10.9.8.7:2380"});
-  CHECK(plan.revision_after == plan.revision_before + 1000);
+  CHECK(plan.cluster.survivor.peer_urls == std::vector<std::string>{"https://10.9.8.7:2380"});
+  CHECK(plan.database.revision_after == plan.database.revision_before + 1000);
   // Another repair begins with what the disk says.
   story.Press("esc");
   story.Press("esc");

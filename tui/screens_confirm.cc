@@ -35,7 +35,8 @@ std::vector<std::string> AllLosses(const Model& model) {
   std::ranges::copy(outcome.plan->left_behind, std::back_inserter(losses));
   for (const session::Outcome& other : outcome.others) {
     for (const std::string& loss : LossesOf(other)) {
-      losses.push_back(fmt::format("of {}: {}", causes::NameOf(other.plan->survivor), loss));
+      losses.push_back(
+          fmt::format("of {}: {}", causes::NameOf(other.plan->cluster.survivor), loss));
     }
   }
   return losses;
@@ -101,13 +102,14 @@ void SayPreparation(const session::Outcome& outcome, Page& page) {
 
 void SayChanges(const session::Outcome& outcome, Page& page) {
   const etcd::Plan& plan = *outcome.plan;
-  if (!plan.removed.empty()) {
+  if (!plan.cluster.removed.empty()) {
     page.Say(
-        Labelled("Removed", causes::NamesOf(plan.removed) +
+        Labelled("Removed", causes::NamesOf(plan.cluster.removed) +
                                 ", which must be switched off and never start with the old data"));
   }
-  if (plan.compaction) page.Say(Labelled("Database", report::DescribeCompaction(*plan.compaction)));
-  if (plan.lists_again || plan.compaction) {
+  if (plan.database.compaction)
+    page.Say(Labelled("Database", report::DescribeCompaction(*plan.database.compaction)));
+  if (plan.database.lists_again || plan.database.compaction) {
     page.Say(Labelled("History", "old revisions are dropped, so clients reload their data"));
   }
   if (outcome.options.clear_alarms) page.Say(Labelled("Alarms", "are cleared"));
@@ -146,7 +148,8 @@ void SayWarnings(const Model& model, Page& page) {
   SayAll("Warning", warnings, Style::kWarn, page);
   Steps first = report::QuotaStep(outcome);
   Append(first, outcome.full_disk);
-  if (auto command = procedures::HoldBack(outcome.host, outcome.plan->removed); !command.empty()) {
+  if (auto command = procedures::HoldBack(outcome.host, outcome.plan->cluster.removed);
+      !command.empty()) {
     Append(first, procedures::WithCommand({.sentence = "before you confirm"}, std::move(command)));
   }
   page.Say(StepLines({first}));
@@ -282,8 +285,8 @@ Effects Undo(Model& model, std::optional<SecretFrom> secret) {
 
 std::string DescribeRepair(const Proposal& proposal) {
   const etcd::Plan& plan = *proposal.outcome.plan;
-  const std::string name = causes::NameOf(plan.survivor);
-  const std::string compacts = plan.compaction ? " and compact it" : "";
+  const std::string name = causes::NameOf(plan.cluster.survivor);
+  const std::string compacts = plan.database.compaction ? " and compact it" : "";
   if (plan.nothing_to_do() && proposal.outcome.prepares_disk()) {
     return fmt::format("make the disk of {} bootable", name);
   }
@@ -301,11 +304,12 @@ std::string DescribeRepair(const Proposal& proposal) {
   }
   if (plan.strategy == etcd::Strategy::kRestore) {
     return fmt::format("recover {} with {}{}", name,
-                       plan.cluster_id == plan.former_cluster_id ? "a new WAL" : "new IDs",
+                       plan.cluster.id == plan.cluster.former_id ? "a new WAL" : "new IDs",
                        compacts);
   }
-  if (!plan.removed.empty()) return fmt::format("recover {} as the only member{}", name, compacts);
-  return plan.compaction ? "compact the database of " + name : "repair " + name;
+  if (!plan.cluster.removed.empty())
+    return fmt::format("recover {} as the only member{}", name, compacts);
+  return plan.database.compaction ? "compact the database of " + name : "repair " + name;
 }
 
 }  // namespace rescue::tui

@@ -362,7 +362,7 @@ std::vector<std::string> LeftOut(const Model& model) {
 
 std::vector<std::string> LossesBeside(const Model& model, const session::Outcome& outcome) {
   // With its own WAL on top of the backup, the member keeps its position.
-  const bool keeps_wal = outcome.plan && outcome.plan->carried_entries > 0;
+  const bool keeps_wal = outcome.plan && outcome.plan->wal.carried_entries > 0;
   return LossesOnOtherDisks(model.examined, model.assessment, UnreadDisks(model),
                             keeps_wal ? std::nullopt : outcome.backup);
 }

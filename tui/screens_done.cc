@@ -39,7 +39,7 @@ void KeepOtherDisks(const Model& model, std::vector<Steps>& items) {
 void SayWhatWasRescued(const Model& model, Page& page) {
   const session::Outcome& result = model.result;
   if (!result.plan) return;
-  page.Say(fmt::format("{} was rescued {} {}.", causes::NameOf(result.plan->survivor),
+  page.Say(fmt::format("{} was rescued {} {}.", causes::NameOf(result.plan->cluster.survivor),
                        model.chosen().place.is_disk() ? "on" : "in the directory",
                        DescribePlace(model, model.chosen().place)),
            Style::kStrong);
@@ -61,7 +61,7 @@ void SayNextSteps(const Model& model, Page& page) {
   for (const session::Outcome& other : result.others) {
     if (!other.applied) continue;
     page.Say("");
-    page.Say(fmt::format("For {}:", causes::NameOf(other.plan->survivor)), Style::kStrong);
+    page.Say(fmt::format("For {}:", causes::NameOf(other.plan->cluster.survivor)), Style::kStrong);
     page.Say(StepLines(StepsAfter(other)));
   }
 }

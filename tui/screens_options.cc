@@ -53,7 +53,7 @@ bool Applies(const session::Option& option, const PlanForm& form) {
 std::string KnownText(const Model& model, const session::Option& option) {
   const Examined& chosen = model.chosen();
   const raftlog::Member& member =
-      chosen.proposal ? chosen.proposal->outcome.plan->survivor : chosen.member;
+      chosen.proposal ? chosen.proposal->outcome.plan->cluster.survivor : chosen.member;
   if (option.name == "name") return member.name;
   return option.name == "peer-url" ? fmt::format("{}", fmt::join(member.peer_urls, ", ")) : "";
 }

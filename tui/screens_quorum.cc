@@ -64,7 +64,7 @@ void SayQuorum(const Model& model, Page& page) {
            Style::kGood);
   for (const std::string& lost : assessment.lost) page.Say(Labelled("Lost", lost, Style::kBad));
   const Examined& chosen = model.chosen();
-  if (chosen.proposal && chosen.proposal->outcome.plan->compaction) {
+  if (chosen.proposal && chosen.proposal->outcome.plan->database.compaction) {
     page.Say("The database is full. Compact it once etcd has a leader.", Style::kWarn);
   }
   if (assessment.diverged.empty()) return;

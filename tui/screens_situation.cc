@@ -284,7 +284,7 @@ void ShowNothingToDo(const Model& model, Page& page) {
   const session::Outcome& outcome = chosen.proposal->outcome;
   const causes::Cause* const cause = FindCause(chosen);
   if (cause != nullptr) page.Say(cause->summary, Style::kStrong);
-  page.Say(causes::NameOf(outcome.plan->survivor) +
+  page.Say(causes::NameOf(outcome.plan->cluster.survivor) +
                " is already a single-member cluster: there is nothing to repair.",
            Style::kGood);
   for (const std::string& lost : LossesOnOtherDisks(model.examined, model.assessment, {}, {})) {

@@ -51,8 +51,8 @@ TEST_CASE("OurOptionsAreLeftOutAndEtcdsStay") {
 
 TEST_CASE("TheStepsOfAKeptReportLookAsTheyDidAfterTheRescue") {
   report::Outcome outcome;
-  outcome.plan.emplace().survivor = {1, "cp-0", {"https://10.0.0.1:2380"}, {}};
-  outcome.plan->removed = {{2, "cp-1", {"https://10.0.0.2:2380"}, {}}};
+  outcome.plan.emplace().cluster.survivor = {1, "cp-0", {"https://10.0.0.1:2380"}, {}};
+  outcome.plan->cluster.removed = {{2, "cp-1", {"https://10.0.0.2:2380"}, {}}};
   outcome.applied.emplace();
   const auto shown = [](const std::vector<Steps>& items) {
     std::vector<std::pair<std::string, bool>> texts;

@@ -45,7 +45,7 @@ Status MeasureBackup(const Source& source, RestorePlan& restore) {
     if (!restore.carries_log) RETURN_IF_ERROR(AddDeltas(source, *base, finder));
     live = std::make_shared<const etcd::LiveRecords>(finder.Finish());
   }
-  etcd::CompactionSummary& summary = *restore.plan.compaction;
+  etcd::CompactionSummary& summary = *restore.plan.database.compaction;
   summary.size_before = std::max(summary.size_before, live->bytes);  // The deltas may add much.
   return etcd::SummarizeCompaction(database, std::move(live), summary);
 }
@@ -59,15 +59,15 @@ Result<bool> CompactsDirectly(const Source& source, const RestorePlan& restore) 
 
 Status PlanCompactedRestore(const Source& source, RestorePlan& restore) {
   etcd::Plan& plan = restore.plan;
-  if (!plan.compaction) plan.compaction.emplace();
-  plan.compaction->size_before = source.backend_bytes;
-  plan.compaction->revision = plan.revision_after;
+  if (!plan.database.compaction) plan.database.compaction.emplace();
+  plan.database.compaction->size_before = source.backend_bytes;
+  plan.database.compaction->revision = plan.database.revision_after;
   ASSIGN_OR_RETURN(const bool is_plain, IsPlainLocalFile(source));
   if (!is_plain && source.backend_bytes > kSmallDatabase) return {};
   // What is wrong with a backup is reported, or avoided, when all of it is verified.
   Status measured = MeasureBackup(source, restore);
   if (!measured) return SpeaksOfBackup(measured.error()) ? Status() : measured;
-  restore.bytes += plan.compaction->size_after + kMemberOverhead;
+  restore.bytes += plan.database.compaction->size_after + kMemberOverhead;
   ASSIGN_OR_RETURN(const bool is_direct, CompactsDirectly(source, restore));
   if (is_direct) restore.bytes -= source.restored_bytes();
   return {};

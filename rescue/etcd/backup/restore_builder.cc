@@ -203,7 +203,7 @@ Status RestoreBuilder::MakeMember(FileSystem& member, const FileView& both) {
   // As etcdutl does: before 3.6 etcd reads it there, and refuses one that is newer than itself. The
   // new cluster finds its own within seconds.
   if (!plan_.carries_log) made.snapshot.store.cluster_version.clear();
-  built_.carried_entries = made.plan.carried_entries;
+  built_.carried_entries = made.plan.wal.carried_entries;
   etcd::PromisedState& promised = built_.promised;
   etcd::PromiseState(findings, made.plan);
   promised.revision = std::max(promised.revision, built_.revision);
@@ -213,8 +213,8 @@ Status RestoreBuilder::MakeMember(FileSystem& member, const FileView& both) {
   if (plan_.carries_log || !source_.moment.keys) {
     RETURN_IF_ERROR(etcd::PromiseKeys(both, findings, made.plan, promised));
   }
-  if (made.plan.compaction) {
-    built_.compaction = made.plan.compaction;
+  if (made.plan.database.compaction) {
+    built_.compaction = made.plan.database.compaction;
     RETURN_IF_ERROR(BuildCompactedDatabase(both, std::exchange(made.backend, {}), plan_.file,
                                            member, *built_.compaction));
     built_.copied_bytes = built_.compaction->size_after;

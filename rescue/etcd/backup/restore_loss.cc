@@ -66,7 +66,7 @@ Status ExplainLossByWal(const FileView& data, const etcd::Findings& old,
   const etcd::Parting parting = restore.parting.value_or(etcd::Parting());
   plan.loss.users = parting.first.has_own_users;
   if (restore.parting) {
-    if (has_database) plan.revision_before = old.backend->latest.main;
+    if (has_database) plan.database.revision_before = old.backend->latest.main;
     restore.is_other_past =
         parting.first.keys && parting.first.keys->any() && !parting.has_common_past;
     if (plan.loss.users || (parting.first.keys && parting.first.keys->any())) {
@@ -121,7 +121,7 @@ Status ExplainLossByWal(const FileView& data, const etcd::Findings& old,
 Status ExplainLossByContents(const FileView& data, const etcd::Findings& old, const Source& source,
                              RestorePlan& restore) {
   etcd::Plan& plan = restore.plan;
-  plan.revision_before = old.backend->latest.main;
+  plan.database.revision_before = old.backend->latest.main;
   ASSIGN_OR_RETURN(restore.parting, CompareWithBackup(data, old, source));
   const etcd::Parting& parting = *restore.parting;
   const etcd::OwnPart& lost = parting.first;

@@ -29,9 +29,9 @@ Status CompleteMember(const etcd::Findings* old, const etcd::NodeEtcd& node,
     if (const auto identity = etcd::Identify(*old, options.name)) {
       if (options.name.empty()) options.name = identity->self.name;
       if (options.peer_urls.empty()) options.peer_urls = identity->self.peer_urls;
-      plan.former_cluster_id = identity->cluster_id;
-      plan.former_member_id = identity->self.id;
-      plan.removed = identity->others;
+      plan.cluster.former_id = identity->cluster_id;
+      plan.cluster.former_member_id = identity->self.id;
+      plan.cluster.removed = identity->others;
     }
   }
   if (options.name.empty()) options.name = node.name;
@@ -81,7 +81,7 @@ std::string Recipe(const Source& source, const RestorePlan& restore) {
                            {"accept-hash-mismatch", source.options.accept_hash_mismatch}};
   if (options.compact) recipe["compact"] = true;
   if (source.options.to_revision) recipe["to-revision"] = *source.options.to_revision;
-  if (restore.carries_log) recipe["log-through"] = restore.plan.commit_after;
+  if (restore.carries_log) recipe["log-through"] = restore.plan.wal.commit_after;
   for (const StoreObject& delta : source.deltas) {
     recipe["deltas"].push_back({delta.path, delta.size});
   }
@@ -194,17 +194,18 @@ Status CarryLog(const FileView& both, const etcd::Findings& findings, const Sour
   restore.carries_log = true;
   etcd::PromiseState(findings, restore.plan);
   std::string replaced = "this member's database is corrupt or missing, so it is replaced";
-  if (const std::uint64_t entries = restore.plan.carried_entries; entries > 0) {
+  if (const std::uint64_t entries = restore.plan.wal.carried_entries; entries > 0) {
     replaced += fmt::format(
         "; the {} of this member's WAL {} replayed on top of the restored database",
         Plural(entries, "# later entry", "# later entries"), Plural(entries, "is", "are"));
   }
   restore.plan.warnings.insert(restore.plan.warnings.begin(), std::move(replaced));
-  restore.options.bump_revision = restore.plan.revision_after - restore.plan.revision_before;
-  restore.options.mark_compacted = restore.plan.lists_again && restore.options.bump() > 0;
-  restore.options.name = restore.plan.survivor.name;
-  restore.options.peer_urls = restore.plan.survivor.peer_urls;
-  restore.bytes += member.tail_bytes + etcd::kMostFrame * restore.plan.carried_entries;
+  restore.options.bump_revision =
+      restore.plan.database.revision_after - restore.plan.database.revision_before;
+  restore.options.mark_compacted = restore.plan.database.lists_again && restore.options.bump() > 0;
+  restore.options.name = restore.plan.cluster.survivor.name;
+  restore.options.peer_urls = restore.plan.cluster.survivor.peer_urls;
+  restore.bytes += member.tail_bytes + etcd::kMostFrame * restore.plan.wal.carried_entries;
   return {};
 }
 
@@ -259,13 +260,14 @@ void ChooseBumpForSidecar(const Source& source, bool recommend, RestorePlan& res
 
 void ExplainBackup(const Source& source, const etcd::PlanOptions& options, etcd::Plan& plan) {
   plan.kept.push_back(DescribeSource(source));
-  plan.lists_again = options.bump() > 0 && (options.mark_compacted || options.compact);
-  plan.misleads_clients = !plan.lists_again;
+  plan.database.lists_again = options.bump() > 0 && (options.mark_compacted || options.compact);
+  plan.database.misleads_clients = !plan.database.lists_again;
   if (options.bump() > 0) {
-    plan.kept.push_back(fmt::format(
-        "every key with its revisions; the revision is bumped by {}{}", options.bump(),
-        plan.lists_again ? ", and older revisions are marked compacted so that clients resync"
-                         : ""));
+    plan.kept.push_back(
+        fmt::format("every key with its revisions; the revision is bumped by {}{}", options.bump(),
+                    plan.database.lists_again
+                        ? ", and older revisions are marked compacted so that clients resync"
+                        : ""));
   }
   plan.warnings.emplace_back(
       "the cluster gets new IDs, so the old members cannot rejoin with their existing data");
@@ -306,7 +308,7 @@ Result<std::vector<DirectoryEntry>> BackendWithLog::List(std::string_view path) 
 void ExplainRestored(const etcd::Findings& restored, const RestorePlan& restore, etcd::Plan& plan) {
   // With the survivor's log all of it was said already.
   if (restore.carries_log) return;
-  plan.ends_downgrade = etcd::DowngradeIsOver(restored);
+  plan.cluster.ends_downgrade = etcd::DowngradeIsOver(restored);
   etcd::ExplainState(restored, restore.options, plan);
 }
 
@@ -356,14 +358,15 @@ Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* 
     const bool is_listed = joined && !old->backend && etcd::IsMemberOfBackend(*joined);
     RETURN_IF_ERROR(CompleteMember(is_listed ? &*joined : old, node, restore.options, plan));
     plan.strategy = etcd::Strategy::kRestore;
-    plan.survivor.name = restore.options.name;
-    plan.survivor.peer_urls = restore.options.peer_urls;
-    plan.survivor.id = etcd::DeriveMemberId(plan.survivor.peer_urls, restore.options.token);
-    plan.cluster_id = etcd::DeriveClusterId({plan.survivor.id});
-    plan.token = restore.options.token;
+    plan.cluster.survivor.name = restore.options.name;
+    plan.cluster.survivor.peer_urls = restore.options.peer_urls;
+    plan.cluster.survivor.id =
+        etcd::DeriveMemberId(plan.cluster.survivor.peer_urls, restore.options.token);
+    plan.cluster.id = etcd::DeriveClusterId({plan.cluster.survivor.id});
+    plan.cluster.token = restore.options.token;
     RETURN_IF_ERROR(ExplainRestoreLoss(data, old, joined ? &*joined : nullptr, source, restore));
     ChooseBumpForSidecar(source, recommend || options.mark_compacted, restore);
-    plan.revision_after = source.reached() + restore.options.bump();
+    plan.database.revision_after = source.reached() + restore.options.bump();
   }
   // However the member is built, it has every write of the backup.
   plan.state.revision = std::max(plan.state.revision, source.reached());
@@ -379,7 +382,7 @@ Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* 
   MakeUsable(top, node, restore.file);
   ASSIGN_OR_RETURN(plan.edits, MakeEdits(data, source, has_member, directory, restore));
   plan.fingerprint = edit::Fingerprint(plan.edits);
-  plan.backend_pages = 1;  // a backend that has to be checked afterwards
+  plan.database.backend_pages = 1;  // a backend that has to be checked afterwards
 
   if (restore.carries_log) {
     plan.kept.insert(plan.kept.begin(),

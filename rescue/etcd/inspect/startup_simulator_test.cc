@@ -279,10 +279,10 @@ TEST_CASE("AnUnstartedMemberIsRemovedLikeTheOthers") {
   sample.findings.applied_requests = 1;
   const auto plan = MakePlan(rescue::testing::MemoryFileSystem(), sample.findings, PlanOptions{});
   REQUIRE(plan);
-  REQUIRE(plan->removed.size() == 3);
+  REQUIRE(plan->cluster.removed.size() == 3);
   // Nobody could add it again without its address.
-  CHECK(plan->removed.back().peer_urls == unstarted.peer_urls);
-  CHECK(plan->appended_entries == 3);
+  CHECK(plan->cluster.removed.back().peer_urls == unstarted.peer_urls);
+  CHECK(plan->wal.appended_entries == 3);
 }
 
 // Until all its members have answered once, which one that was never started does not.

@@ -78,7 +78,7 @@ class CompactionBuilder final : public edit::Builder {
 // `changes` lead from the file on disk to the database that is copied.
 Result<DatabaseEdits> PlanExchange(const FileView& data, const Findings& findings,
                                    const edit::EditList& changes, Plan& plan) {
-  CompactionSummary& summary = *plan.compaction;
+  CompactionSummary& summary = *plan.database.compaction;
   ASSIGN_OR_RETURN(const std::string name, FreeName(data, {"member"}, kBeforeCompaction));
   summary.old_files = JoinPath("member", name);
   if (name != kBeforeCompaction) {
@@ -129,13 +129,13 @@ Result<CompactionTail> BeginCompaction(const FileView& data, const Findings& fin
                                                     {.compacts = options.compact,
                                                      .clears_corrupt = options.clear_alarms}));
   if (options.compact) {
-    CompactionSummary& summary = plan.compaction.emplace();
+    CompactionSummary& summary = plan.database.compaction.emplace();
     summary.size_before = findings.backend->meta.high_water_mark * findings.backend->meta.page_size;
     summary.wal_bytes = tail.write_bytes;
     summary.rejected_writes = tail.rejected;
     summary.keeps_alarm_until_start = tail.needs_alarm;
   }
-  plan.replaced_entries = tail.replaced;
+  plan.wal.replaced_entries = tail.replaced;
   if (tail.rejected > 0) {
     plan.kept.push_back(fmt::format(
         "{} that the NOSPACE alarm blocked {} rejected: the plan turns {}",
@@ -151,10 +151,10 @@ Result<CompactionTail> BeginCompaction(const FileView& data, const Findings& fin
 }
 
 void AddCompactionMarks(Plan& plan, bolt::TransactionRequest& request) {
-  if (!plan.compaction) return;
-  const std::uint64_t revision = plan.compaction->revision = plan.revision_after;
+  if (!plan.database.compaction) return;
+  const std::uint64_t revision = plan.database.compaction->revision = plan.database.revision_after;
   // ExamineTail has moved every read that succeeded to the newest revision.
-  plan.renumbering.readable_from = plan.revision_before;
+  plan.wal.renumbering.readable_from = plan.database.revision_before;
   if (revision <= 1) return;  // Nothing was ever written.
   const auto encoded = EncodeRevision({revision, 0});
   for (const std::string_view key : {"scheduledCompactRev", "finishedCompactRev"}) {
@@ -173,7 +173,7 @@ Status SummarizeCompaction(const bolt::Database& database, std::shared_ptr<const
 Result<DatabaseEdits> PlanDatabase(const FileView& data, const Findings& findings,
                                    const PlanOptions& options, const bolt::CommitPlan& commit,
                                    Plan& plan) {
-  if (!plan.compaction) {
+  if (!plan.database.compaction) {
     const auto pages = commit.pages();
     const auto meta = commit.meta_page();
     return DatabaseEdits{{pages.begin(), pages.end()}, {meta.begin(), meta.end()}, {}};
@@ -187,7 +187,7 @@ Result<DatabaseEdits> PlanDatabase(const FileView& data, const Findings& finding
     ASSIGN_OR_RETURN(LiveRecords found, FindLiveRecords(database));
     live = std::make_shared<const LiveRecords>(std::move(found));
   }
-  CompactionSummary& summary = *plan.compaction;
+  CompactionSummary& summary = *plan.database.compaction;
   RETURN_IF_ERROR(SummarizeCompaction(database, live, summary));
   edit::EditList changes = findings.amends;
   std::ranges::copy(commit.edits, std::back_inserter(changes));

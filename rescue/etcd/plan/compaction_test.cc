@@ -82,9 +82,9 @@ TEST_CASE("ACompactionKeepsEveryKeyAndIsUndone") {
   const Findings after = Inspect(*member.files).value();
   CHECK(Verify(after));
   CHECK(member.Keys() == keys);
-  CHECK(after.backend->file_size == plan.compaction->size_after);
-  CHECK(after.backend->compacted == plan.revision_before);
-  CHECK(plan.compaction->size_after < plan.compaction->size_before);
+  CHECK(after.backend->file_size == plan.database.compaction->size_after);
+  CHECK(after.backend->compacted == plan.database.revision_before);
+  CHECK(plan.database.compaction->size_after < plan.database.compaction->size_before);
   CHECK(member.PlanCompaction(strategy).nothing_to_do());
   REQUIRE(edit::Undo(*member.files, *member.journals, "j"));
   CHECK(rescue::testing::TreeOf(*member.files) == before);
@@ -99,7 +99,7 @@ TEST_CASE("ACompactionEmptiesOnlyWhatTheAlarmRejected") {
                           WithField(kDeleteRangeField, WithField(1, "key")), NoSpaceRequest(2),
                           WithField(kPutField, put), NoSpaceRequest(1)});
   using Replaced = std::map<std::uint64_t, Bytes>;
-  CHECK(member.PlanCompaction().replaced_entries ==
+  CHECK(member.PlanCompaction().wal.replaced_entries ==
         Replaced{{first + 1, {}}, {first + 2, {}}, {first + 6, {}}});
 
   SECTION("the alarm stays for a put in a nested transaction") {
@@ -110,8 +110,8 @@ TEST_CASE("ACompactionEmptiesOnlyWhatTheAlarmRejected") {
         {WithField(kAuthEnableField, ""), WithField(kDeleteRangeField, WithField(1, "key"))});
   }
   const Plan plan = member.PlanCompaction();
-  CHECK(plan.compaction->keeps_alarm_until_start);
-  CHECK(plan.replaced_entries == Replaced{{first + 2, {}}});
+  CHECK(plan.database.compaction->keeps_alarm_until_start);
+  CHECK(plan.wal.replaced_entries == Replaced{{first + 2, {}}});
 }
 
 TEST_CASE("ACompactionClearsOnlyTheAlarmsThatTheWalLeavesSet") {
@@ -129,7 +129,7 @@ TEST_CASE("ACompactionClearsOnlyTheAlarmsThatTheWalLeavesSet") {
   // Under the alarm, this deletion could have skipped the permissions.
   member.AppendToWal(
       {WithField(kAuthEnableField, ""), WithField(kDeleteRangeField, WithField(1, "key"))});
-  CHECK_FALSE(member.PlanCompaction().compaction->keeps_alarm_until_start);
+  CHECK_FALSE(member.PlanCompaction().database.compaction->keeps_alarm_until_start);
 }
 
 TEST_CASE("ClearingAlarmsEmptiesWhatNoSpaceRejected") {
@@ -141,8 +141,9 @@ TEST_CASE("ClearingAlarmsEmptiesWhatNoSpaceRejected") {
   options.strategy = GENERATE(Strategy::kForceNewCluster, Strategy::kRestore);
   options.keep_ids = options.strategy == Strategy::kRestore;
   const Plan plan = MakePlan(*member.files, Inspect(*member.files).value(), options).value();
-  CHECK(plan.replaced_entries == std::map<std::uint64_t, Bytes>{{first + 1, {}}, {first + 2, {}}});
-  CHECK_FALSE(plan.compaction);
+  CHECK(plan.wal.replaced_entries ==
+        std::map<std::uint64_t, Bytes>{{first + 1, {}}, {first + 2, {}}});
+  CHECK_FALSE(plan.database.compaction);
 }
 
 // The build takes longest, so this is the likely interruption, and kubelet restarts etcd after it.

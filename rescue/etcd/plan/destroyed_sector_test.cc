@@ -90,7 +90,7 @@ TEST_CASE("ADestroyedSectorInTheAppliedPartOfTheWalLosesNothing") {
   const Plan plan = PlanNewWal(data, findings);
   CAPTURE(plan.lost, plan.lost_details, findings.ConsistentIndex());
   CHECK(plan.loss.none());
-  CHECK(plan.commit_after == survivor.intact.LastIndex());
+  CHECK(plan.wal.commit_after == survivor.intact.LastIndex());
   CHECK(plan.at_risk == PlanNewWal(*survivor.files, survivor.intact).at_risk);
   for (const Diagnosis& diagnosis : Diagnose(findings)) {
     CAPTURE(diagnosis.text);

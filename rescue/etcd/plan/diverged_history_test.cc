@@ -86,12 +86,12 @@ TEST_CASE("ADowngradeThatIsOverIsEnded") {
   ChangedSurvivor over("3516-leader", "cluster", BytesOfText("downgrade"), to_35);
   // etcd 3.6 would raise the cluster version again, and the older one could never start.
   over.findings.node.minor = 3006;
-  CHECK_FALSE(over.Rescue().value().plan().ends_downgrade);
+  CHECK_FALSE(over.Rescue().value().plan().cluster.ends_downgrade);
   over.findings.node.minor = 3005;
   const auto rescued = over.Rescue();
   REQUIRE(rescued);
-  CHECK(rescued->plan().ends_downgrade);
-  CHECK(rescued->plan().appended_entries == rescued->plan().removed.size() + 1);
+  CHECK(rescued->plan().cluster.ends_downgrade);
+  CHECK(rescued->plan().wal.appended_entries == rescued->plan().cluster.removed.size() + 1);
   PlanOptions anew;
   anew.strategy = Strategy::kRestore;
   anew.token = "anew";
@@ -102,7 +102,7 @@ TEST_CASE("ADowngradeThatIsOverIsEnded") {
   const ChangedSurvivor begun("3614-snap", "cluster", BytesOfText("downgrade"), to_35);
   const auto goes_on = begun.Rescue();
   REQUIRE(goes_on);
-  CHECK_FALSE(goes_on->plan().ends_downgrade);
+  CHECK_FALSE(goes_on->plan().cluster.ends_downgrade);
 }
 
 // etcd 3.4 never updates the term that 3.5, or a restore by a newer etcdutl, left in the backend.
@@ -112,7 +112,7 @@ TEST_CASE("ATermThatIsNotUpToDateLosesNothing") {
   CHECK(survivor.findings.history->answer == Continuity::kContinues);
   const auto rescued = survivor.Rescue();
   REQUIRE(rescued);
-  CHECK(rescued->plan().tail_entries == survivor.findings.tail.entries);
+  CHECK(rescued->plan().wal.tail_entries == survivor.findings.tail.entries);
   CHECK(rescued->plan().loss.none());
 }
 
@@ -127,7 +127,7 @@ TEST_CASE("ANewLogGoesOnFromATermThatIsAheadOfTheOldOne") {
     options.token = "any";
     const auto rescued = survivor.Rescue(options);
     REQUIRE(rescued);
-    CHECK(rescued->plan().carried_entries == survivor.findings.tail.entries);
+    CHECK(rescued->plan().wal.carried_entries == survivor.findings.tail.entries);
     for (const auto& entry : rescued->after().log->entries) CHECK(entry.term >= kFormer);
   }
 }
@@ -139,8 +139,8 @@ TEST_CASE("MembersOfAFormerClusterAreNobodyWhoIsLost") {
       BytesOfText(R"({"id":119,"peerURLs":["http://10.0.0.9:2380"],"name":"old"})"));
   const auto rescued = survivor.Rescue();
   REQUIRE(rescued);
-  CHECK(rescued->plan().removed.size() == 2);
-  for (const auto& member : rescued->plan().removed) CHECK(member.name != "old");
+  CHECK(rescued->plan().cluster.removed.size() == 2);
+  for (const auto& member : rescued->plan().cluster.removed) CHECK(member.name != "old");
   CHECK(rescued->after().backend->members.size() == 3);  // until etcd applies the removals
 }
 
@@ -217,7 +217,7 @@ TEST_CASE("ALogOfAnotherPastIsNotLeftBesideABackendThatLeadsAlone") {
   options.accept_loss = true;
   const Plan restored = MakePlan(*rescued, findings, options).value();
   CHECK_FALSE(restored.nothing_to_do());
-  CHECK(restored.carried_entries == 0);
+  CHECK(restored.wal.carried_entries == 0);
   CHECK(restored.loss.unknown);
 }
 

@@ -112,28 +112,30 @@ LogChange ChangeLog(const Findings& findings, const Plan& plan, const OwnChange&
   change.entries = std::move(rewritten);
   auto& entries = change.entries;
   const auto update = [&](const std::vector<std::string>& urls, bool is_learner) {
-    const raftlog::Member member{plan.survivor.id, "", urls, {}, is_learner};
-    entries.push_back(ConfChangeEntry({0, raftlog::ConfChangeType::kUpdateNode, plan.survivor.id,
-                                       ToBytes(AsBytes(raftlog::WriteMemberJson(member)))},
-                                      log.wire_form));
+    const raftlog::Member member{plan.cluster.survivor.id, "", urls, {}, is_learner};
+    entries.push_back(
+        ConfChangeEntry({0, raftlog::ConfChangeType::kUpdateNode, plan.cluster.survivor.id,
+                         ToBytes(AsBytes(raftlog::WriteMemberJson(member)))},
+                        log.wire_form));
   };
   if (own.is_forgotten_learner) update(own.former_urls, true);
-  if (plan.promotes_survivor) {
+  if (plan.cluster.promotes_survivor) {
     // Before the removals: raft panics when the last voter goes.
     entries.push_back(ConfChangeEntry(
-        {0, raftlog::ConfChangeType::kAddNode, plan.survivor.id,
-         ToBytes(AsBytes(raftlog::WriteMemberContext(plan.survivor, /*is_promote=*/true)))},
+        {0, raftlog::ConfChangeType::kAddNode, plan.cluster.survivor.id,
+         ToBytes(AsBytes(raftlog::WriteMemberContext(plan.cluster.survivor, /*is_promote=*/true)))},
         log.wire_form));
   }
-  for (const auto* const gone : {&plan.removed, &plan.strays}) {
+  for (const auto* const gone : {&plan.cluster.removed, &plan.cluster.strays}) {
     for (const auto& member : *gone) {
       entries.push_back(
           ConfChangeEntry({0, raftlog::ConfChangeType::kRemoveNode, member.id, {}}, log.wire_form));
     }
   }
   // Behind the removals: the new URL may be one that a former member had.
-  if (plan.survivor.peer_urls != own.former_urls) update(plan.survivor.peer_urls, false);
-  if (plan.ends_downgrade) entries.emplace_back().data = EndOfDowngrade();
+  if (plan.cluster.survivor.peer_urls != own.former_urls)
+    update(plan.cluster.survivor.peer_urls, false);
+  if (plan.cluster.ends_downgrade) entries.emplace_back().data = EndOfDowngrade();
   for (Bytes& request : requests) entries.emplace_back().data = std::move(request);
   const bool drops = change.through < log.last_index();
   // Something must override what is dropped.
@@ -142,9 +144,10 @@ LogChange ChangeLog(const Findings& findings, const Plan& plan, const OwnChange&
   raftlog::HardState& state = change.hard_state;
   state = log.hard_state.value_or(raftlog::HardState{});
   state.term = std::max(state.term, log.last_term());
-  if (drops || plan.bumps_term) {
+  if (drops || plan.wal.bumps_term) {
     // An index and a term name one entry only, for ever.
-    state.term = plan.bumps_term ? BumpedTerm(state.term, plan.revision_after) : state.term + 1;
+    state.term =
+        plan.wal.bumps_term ? BumpedTerm(state.term, plan.database.revision_after) : state.term + 1;
     state.vote = 0;
   }
   std::uint64_t index = change.through;
@@ -179,14 +182,14 @@ void AddMembershipFix(const BootState& state, const Plan& plan, bolt::Transactio
         "the database still lists members that are not in the cluster; the plan removes them: {}",
         fmt::join(strangers, ", ")));
   }
-  if (state.backend_store.removed.contains(plan.survivor.id)) {
-    set("members_removed", plan.survivor.id, std::nullopt);
+  if (state.backend_store.removed.contains(plan.cluster.survivor.id)) {
+    set("members_removed", plan.cluster.survivor.id, std::nullopt);
   }
-  const auto own = state.backend_store.members.find(plan.survivor.id);
-  const auto& trusted = state.store.members.at(plan.survivor.id);
+  const auto own = state.backend_store.members.find(plan.cluster.survivor.id);
+  const auto& trusted = state.store.members.at(plan.cluster.survivor.id);
   if (own == state.backend_store.members.end() || own->second.is_learner != trusted.is_learner ||
       own->second.peer_urls != trusted.peer_urls) {
-    set("members", plan.survivor.id, raftlog::WriteMemberJson(plan.survivor));
+    set("members", plan.cluster.survivor.id, raftlog::WriteMemberJson(plan.cluster.survivor));
     warnings.emplace_back(
         "the survivor's member record in the database is outdated; the plan corrects it");
   }
@@ -233,22 +236,22 @@ Status AddSnapFile(const FileView& data, const Findings& findings, const NewSnap
 
 void Explain(const Findings& findings, const PlanOptions& options, Plan& plan) {
   const auto& log = *findings.log;
-  plan.kept.push_back(fmt::format("cluster ID {} and member ID {}", Hex16(plan.cluster_id),
-                                  Hex16(plan.survivor.id)));
-  plan.kept.push_back(
-      fmt::format("the database{}, at revision {} (WAL entries applied up to index {})",
-                  plan.backend_pages == 0 && !plan.compaction ? " (unchanged)" : "",
-                  findings.backend->latest.main, findings.ConsistentIndex()));
-  if (plan.tail_entries > 0) {
+  plan.kept.push_back(fmt::format("cluster ID {} and member ID {}", Hex16(plan.cluster.id),
+                                  Hex16(plan.cluster.survivor.id)));
+  plan.kept.push_back(fmt::format(
+      "the database{}, at revision {} (WAL entries applied up to index {})",
+      plan.database.backend_pages == 0 && !plan.database.compaction ? " (unchanged)" : "",
+      findings.backend->latest.main, findings.ConsistentIndex()));
+  if (plan.wal.tail_entries > 0) {
     plan.kept.push_back(
         fmt::format("{} not yet applied to the database (up to {})",
-                    Plural(plan.tail_entries, "# WAL entry that is", "# WAL entries that are"),
+                    Plural(plan.wal.tail_entries, "# WAL entry that is", "# WAL entries that are"),
                     Plural(findings.tail.may_write, "# revision", "# revisions")));
   }
   // Other losses are said where they are found.
   if (plan.loss.none()) ExplainNoLoss(findings, plan);
   const std::uint64_t above = findings.tail.above_commit - plan.loss.chosen;
-  const std::uint64_t writes = findings.tail.WritesAfter(plan.commit_before) -
+  const std::uint64_t writes = findings.tail.WritesAfter(plan.wal.commit_before) -
                                findings.tail.WritesAfter(log.last_index() - plan.loss.chosen);
   if (writes > 0 && log.hard_state && log.last_term() < log.hard_state->term &&
       OthersMayHaveContinued(findings)) {
@@ -260,29 +263,29 @@ void Explain(const Findings& findings, const PlanOptions& options, Plan& plan) {
     plan.kept.push_back(
         fmt::format("{} above the last known commit index {}; {} in flight when etcd stopped and "
                     "may not have been acknowledged",
-                    Plural(above, "# WAL entry", "# WAL entries"), plan.commit_before,
+                    Plural(above, "# WAL entry", "# WAL entries"), plan.wal.commit_before,
                     Plural(above, "it was", "they were")));
   }
-  if (plan.rewritten_from > 0) {
+  if (plan.wal.rewritten_from > 0) {
     plan.kept.push_back(
         fmt::format("the WAL entries from index {} onwards keep their effect: the revision numbers "
                     "in them are rewritten to match the revision bump",
-                    plan.rewritten_from));
+                    plan.wal.rewritten_from));
   }
-  if (plan.cut_bytes > 0) {
+  if (plan.wal.cut_bytes > 0) {
     plan.warnings.push_back(
         fmt::format("the plan removes an incomplete record of {} from the end of the WAL: {}",
-                    Plural(plan.cut_bytes, "# byte", "# bytes"), log.end.reason));
+                    Plural(plan.wal.cut_bytes, "# byte", "# bytes"), log.end.reason));
   }
   const AlarmAt* const next = findings.NextAlarm();
   if (next != nullptr && !options.clear_alarms &&
-      !(plan.compaction && next->request.alarm.type == AlarmType::kNoSpace)) {
+      !(plan.database.compaction && next->request.alarm.type == AlarmType::kNoSpace)) {
     plan.AddLastingWarning(
         fmt::format("WAL entry {} raises an alarm when etcd starts: check it with `etcdctl alarm "
                     "list` and clear it with `etcdctl alarm disarm`",
                     next->index));
   }
-  if (plan.promotes_survivor && RuleFor(findings) == BootRule::kStoreV2) {
+  if (plan.cluster.promotes_survivor && RuleFor(findings) == BootRule::kStoreV2) {
     plan.warnings.emplace_back(
         "etcd 3.5.0 to 3.5.19 do not record the promotion of a learner in the database: upgrade to "
         "3.5.26 or later before you upgrade to 3.6");
@@ -303,10 +306,10 @@ struct HeldBack {
 Result<HeldBack> HoldBack(const FileView& data, const Findings& findings, const Plan& plan) {
   HeldBack held{{}, {}, findings};
   const std::uint64_t applied = findings.ConsistentIndex();
-  const bool holds_commit = plan.revision_after > plan.revision_before &&
+  const bool holds_commit = plan.database.revision_after > plan.database.revision_before &&
                             findings.tail.may_write > 0 && findings.CommitIndex() > applied;
-  ASSIGN_OR_RETURN(const auto entries, EntriesToRewrite(data, findings, plan.replaced_entries, {},
-                                                        findings.LastIndex()));
+  ASSIGN_OR_RETURN(const auto entries, EntriesToRewrite(data, findings, plan.wal.replaced_entries,
+                                                        {}, findings.LastIndex()));
   if (holds_commit || !entries.empty()) {
     raftlog::HardState state = findings.log->hard_state.value_or(raftlog::HardState{});
     if (holds_commit) state.commit = applied;
@@ -383,7 +386,7 @@ Status NeedNoRejectedV2Data(const Findings& findings) {
 void NoteForeignLog(const Findings& findings, Plan& plan) {
   if (!LogIsForeign(findings)) return;
   plan.loss.unknown = true;
-  plan.drops_entries_after = 0;
+  plan.wal.drops_entries_after = 0;
   plan.lost.push_back(
       fmt::format("the writes in the WAL that conflict with the database; the WAL and the database "
                   "have diverged: {}",
@@ -403,7 +406,7 @@ Result<Plan> PlanForceNewCluster(const FileView& data, const Findings& findings,
   Plan plan;
   plan.strategy = Strategy::kForceNewCluster;
   const std::uint64_t through = ChooseEnd(findings, options.commit, plan.loss, plan.lost);
-  if (through < log.last_index()) plan.drops_entries_after = through;
+  if (through < log.last_index()) plan.wal.drops_entries_after = through;
   NoteForeignLog(findings, plan);
   ASSIGN_OR_RETURN(const BootState state, ReplayAll(findings, through));
   const std::uint64_t self = log.metadata.node_id;
@@ -412,25 +415,25 @@ Result<Plan> PlanForceNewCluster(const FileView& data, const Findings& findings,
   // AddMembershipFix.
   auto members = MembersAfter(findings, state);
 
-  plan.cluster_id = plan.former_cluster_id = log.metadata.cluster_id;
-  plan.former_member_id = self;
-  plan.survivor = members.extract(self).mapped();
-  plan.commit_before = findings.CommitIndex();
-  plan.tail_entries = findings.tail.entries - plan.loss.chosen;
-  OwnChange own{plan.survivor.peer_urls, false};
+  plan.cluster.id = plan.cluster.former_id = log.metadata.cluster_id;
+  plan.cluster.former_member_id = self;
+  plan.cluster.survivor = members.extract(self).mapped();
+  plan.wal.commit_before = findings.CommitIndex();
+  plan.wal.tail_entries = findings.tail.entries - plan.loss.chosen;
+  OwnChange own{plan.cluster.survivor.peer_urls, false};
   if (!options.peer_urls.empty()) {
-    ASSIGN_OR_RETURN(plan.survivor.peer_urls, CheckPeerUrls(options.peer_urls));
+    ASSIGN_OR_RETURN(plan.cluster.survivor.peer_urls, CheckPeerUrls(options.peer_urls));
   }
   for (auto& [id, member] : members) {
     const bool takes_part = state.voters.contains(id) || state.learners.contains(id);
-    (takes_part ? plan.removed : plan.strays).push_back(std::move(member));
+    (takes_part ? plan.cluster.removed : plan.cluster.strays).push_back(std::move(member));
   }
-  plan.promotes_survivor = state.learners.contains(self);
-  own.is_forgotten_learner = plan.promotes_survivor && !plan.survivor.is_learner;
-  plan.survivor.is_learner = false;
+  plan.cluster.promotes_survivor = state.learners.contains(self);
+  own.is_forgotten_learner = plan.cluster.promotes_survivor && !plan.cluster.survivor.is_learner;
+  plan.cluster.survivor.is_learner = false;
   // 3.4 knows no downgrades.
-  plan.ends_downgrade =
-      !plan.removed.empty() && findings.MinorVersion() >= 3005 && DowngradeIsOver(findings);
+  plan.cluster.ends_downgrade =
+      !plan.cluster.removed.empty() && findings.MinorVersion() >= 3005 && DowngradeIsOver(findings);
 
   ASSIGN_OR_RETURN(const auto tail, BeginCompaction(data, findings, options, through, plan));
   ASSIGN_OR_RETURN(auto request, ChangeBackend(data, findings, options, tail, plan));
@@ -454,16 +457,17 @@ Result<Plan> PlanForceNewCluster(const FileView& data, const Findings& findings,
 
   ASSIGN_OR_RETURN(const HeldBack held, HoldBack(data, findings, plan));
   ASSIGN_OR_RETURN(auto rewritten,
-                   EntriesToRewrite(*held.data, held.findings, {}, plan.renumbering, through));
-  if (!rewritten.empty()) plan.rewritten_from = rewritten.front().index;
+                   EntriesToRewrite(*held.data, held.findings, {}, plan.wal.renumbering, through));
+  if (!rewritten.empty()) plan.wal.rewritten_from = rewritten.front().index;
   std::vector<Bytes> requests = DisarmRequests(tail);
-  std::ranges::move(CompactionRequests(tail, plan.revision_after), std::back_inserter(requests));
+  std::ranges::move(CompactionRequests(tail, plan.database.revision_after),
+                    std::back_inserter(requests));
   const LogChange change =
       ChangeLog(findings, plan, own, through, std::move(rewritten), std::move(requests));
   const bool alone = SimulateNextStart(findings).leads_alone;
   if (alone && database.commit.empty() && change.entries.empty() && held.append.edits.empty() &&
       findings.amends.empty() && plan.loss.none()) {
-    plan.commit_after = plan.commit_before;
+    plan.wal.commit_after = plan.wal.commit_before;
     plan.kept.emplace_back("everything: the survivor is already the only member");
     if (log.end.kind != raftlog::LogEndKind::kClean) {
       plan.warnings.emplace_back(
@@ -493,9 +497,9 @@ Result<Plan> PlanForceNewCluster(const FileView& data, const Findings& findings,
                    raftlog::PlanAppend(*held.findings.log, change.entries, change.hard_state, how));
   // 5. The log: from here on the survivor leads alone.
   std::ranges::copy(append.edits, std::back_inserter(plan.edits));
-  plan.cut_bytes = held.append.cut_bytes + append.cut_bytes;
-  plan.appended_entries = change.entries.size() - change.rewritten;
-  plan.commit_after = change.hard_state.commit;
+  plan.wal.cut_bytes = held.append.cut_bytes + append.cut_bytes;
+  plan.wal.appended_entries = change.entries.size() - change.rewritten;
+  plan.wal.commit_after = change.hard_state.commit;
   Explain(findings, options, plan);
   ExplainState(findings, options, plan);
   return plan;

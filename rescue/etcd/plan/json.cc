@@ -272,24 +272,24 @@ json ToJson(const Plan& plan) {
   json document = {{"strategy", Name(plan.strategy)},
                    {"nothing_to_do", plan.nothing_to_do()},
                    {"fingerprint", plan.fingerprint},
-                   {"cluster_id", Hex16(plan.cluster_id)},
-                   {"survivor", ToJson(plan.survivor)},
-                   {"former_cluster_id", Hex16(plan.former_cluster_id)},
-                   {"former_member_id", Hex16(plan.former_member_id)},
-                   {"token", plan.token},
-                   {"promotes_survivor", plan.promotes_survivor},
-                   {"removed_members", Members(plan.removed)},
-                   {"commit_before", plan.commit_before},
-                   {"commit_after", plan.commit_after},
-                   {"appended_entries", plan.appended_entries},
-                   {"only_in_log_kept", plan.tail_entries},
-                   {"carried_entries", plan.carried_entries},
-                   {"revision_before", plan.revision_before},
-                   {"revision_after", plan.revision_after},
-                   {"backend_pages", plan.backend_pages},
+                   {"cluster_id", Hex16(plan.cluster.id)},
+                   {"survivor", ToJson(plan.cluster.survivor)},
+                   {"former_cluster_id", Hex16(plan.cluster.former_id)},
+                   {"former_member_id", Hex16(plan.cluster.former_member_id)},
+                   {"token", plan.cluster.token},
+                   {"promotes_survivor", plan.cluster.promotes_survivor},
+                   {"removed_members", Members(plan.cluster.removed)},
+                   {"commit_before", plan.wal.commit_before},
+                   {"commit_after", plan.wal.commit_after},
+                   {"appended_entries", plan.wal.appended_entries},
+                   {"only_in_log_kept", plan.wal.tail_entries},
+                   {"carried_entries", plan.wal.carried_entries},
+                   {"revision_before", plan.database.revision_before},
+                   {"revision_after", plan.database.revision_after},
+                   {"backend_pages", plan.database.backend_pages},
                    {"loss", ToJson(plan.loss)},
                    {"affected_keys", AffectedKeysJson(plan.affected_keys)},
-                   {"cut_bytes", plan.cut_bytes},
+                   {"cut_bytes", plan.wal.cut_bytes},
                    {"edits", std::move(edits)},
                    {"bytes_to_write", bytes},
                    {"kept", plan.kept},
@@ -298,10 +298,10 @@ json ToJson(const Plan& plan) {
                    {"left_behind", plan.left_behind},
                    {"reaches_revision", plan.state.revision},
                    {"warnings", plan.warnings},
-                   {"refuses_writes", plan.refuses_writes}};
-  if (plan.compaction) {
-    document["compaction"] = ToJson(*plan.compaction);
-    document["refuses_writes"] = plan.compaction->exceeds_quota();
+                   {"refuses_writes", plan.database.refuses_writes}};
+  if (plan.database.compaction) {
+    document["compaction"] = ToJson(*plan.database.compaction);
+    document["refuses_writes"] = plan.database.compaction->exceeds_quota();
   }
   return document;
 }

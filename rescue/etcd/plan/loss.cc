@@ -44,8 +44,8 @@ Result<DroppedWrites> ReadDroppedWrites(const FileView& data, const Findings& fi
   if (!findings.log) return dropped;
   raftlog::Log log = *findings.log;
   std::ranges::copy(findings.entries_after_end, std::back_inserter(log.entries));
-  const std::uint64_t after =
-      plan.drops_entries_after.value_or(std::max(findings.LastIndex(), findings.ConsistentIndex()));
+  const std::uint64_t after = plan.wal.drops_entries_after.value_or(
+      std::max(findings.LastIndex(), findings.ConsistentIndex()));
   dropped.entries = static_cast<std::uint64_t>(std::ranges::count_if(
       log.entries, [&](const raftlog::EntryRef& entry) { return entry.index > after; }));
   const auto& backend = findings.backend;

@@ -32,30 +32,31 @@ std::unexpected<Error> VerificationFailed(const std::string& code, const std::st
 Status CheckEntriesKept(const FileView& data, const Findings& before, const FileView& result,
                         const Findings& after, const Plan& plan) {
   if (!after.log) return RehearsalFailed("the WAL would be unreadable");
-  const raftlog::Metadata expected{plan.survivor.id, plan.cluster_id};
+  const raftlog::Metadata expected{plan.cluster.survivor.id, plan.cluster.id};
   if (after.log->metadata != expected) {
     return RehearsalFailed("after the rescue, the WAL would belong to another member");
   }
-  if (!before.log || plan.tail_entries == 0) return {};
+  if (!before.log || plan.wal.tail_entries == 0) return {};
   raftlog::EntryReader old_entries(data, *before.log);
   raftlog::EntryReader new_entries(result, *after.log);
   // Where the backend had applied nothing, a new log counts from 2 on.
   const std::uint64_t shift = after.ConsistentIndex() - before.ConsistentIndex();
   const std::uint64_t first = before.ConsistentIndex() + 1;
-  for (std::uint64_t index = first; index < first + plan.tail_entries; ++index) {
+  for (std::uint64_t index = first; index < first + plan.wal.tail_entries; ++index) {
     const auto* old_ref = before.log->Find(index);
     const auto* new_ref = after.log->Find(index + shift);
     if (old_ref == nullptr || new_ref == nullptr || new_ref->term < old_ref->term) {
       return RehearsalFailed(fmt::format("WAL entry {} would be lost", index));
     }
     ASSIGN_OR_RETURN(auto old_entry, old_entries.Read(*old_ref));
-    if (const auto it = plan.replaced_entries.find(index); it != plan.replaced_entries.end()) {
+    if (const auto it = plan.wal.replaced_entries.find(index);
+        it != plan.wal.replaced_entries.end()) {
       old_entry.data = it->second;
     }
     ASSIGN_OR_RETURN(const auto new_entry, new_entries.Read(*new_ref));
     // A carried entry may have been emptied: then it changed the former membership or an alarm.
     if (new_entry.data == old_entry.data || new_entry.data.empty()) continue;
-    const auto shifted = ShiftRevisions(old_entry.data, plan.renumbering);
+    const auto shifted = ShiftRevisions(old_entry.data, plan.wal.renumbering);
     if (!shifted || *shifted != new_entry.data) {
       return RehearsalFailed(fmt::format("WAL entry {} would be altered", index));
     }
@@ -67,7 +68,7 @@ Status CheckEntriesKept(const FileView& data, const Findings& before, const File
 Status CheckMembership(const Plan& plan, const BootVerdict& verdict) {
   const auto& state = verdict.state;
   const auto& own = state.store.members.at(verdict.self);
-  if (own.peer_urls != plan.survivor.peer_urls || own.is_learner) {
+  if (own.peer_urls != plan.cluster.survivor.peer_urls || own.is_learner) {
     return RehearsalFailed("the survivor would have the wrong peer URLs or be a learner");
   }
   for (const auto& [id, member] : state.backend_store.members) {
@@ -101,7 +102,7 @@ Status MendFreePages(const Findings& findings, Plan& plan) {
                                      Bytes(static_cast<std::size_t>(run.count * page_size)),
                                      /*over_unreadable=*/true});
   }
-  plan.backend_pages += edits.size();
+  plan.database.backend_pages += edits.size();
   plan.warnings.push_back(fmt::format(
       "{} of free pages in the database are unreadable, which would make snapshots and new members "
       "fail. The plan overwrites these pages. The disk is failing: replace it soon",
@@ -156,7 +157,7 @@ Result<Plan> PlanAmended(const FileView& files, const Findings& findings,
   if (!plan.compacts_database()) {
     plan.edits.insert(plan.edits.begin(), findings.amends.begin(), findings.amends.end());
   }
-  plan.backend_pages += findings.amends.size();
+  plan.database.backend_pages += findings.amends.size();
   if (findings.missing_bytes > 0) {
     plan.warnings.push_back(fmt::format(
         "the database file is truncated by {}: if it is an incomplete copy, copy it again",
@@ -180,7 +181,7 @@ Result<Rehearsal> RehearseOn(const FileView& data, const Findings& before, Plan&
   options.earlier = &before;
   const bool only_commit = OnlyCommitIsNew(before, plan);
   // One that is made anew is small.
-  options.check_backend = plan.backend_pages > 0 && !only_commit &&
+  options.check_backend = plan.database.backend_pages > 0 && !only_commit &&
                           (before.check || plan.strategy == Strategy::kRebuild);
   ASSIGN_OR_RETURN(Findings after, Inspect(**overlay, options));
   if (after.backend_error) return RehearsalFailed(after.backend_error->message);
@@ -188,7 +189,7 @@ Result<Rehearsal> RehearseOn(const FileView& data, const Findings& before, Plan&
     return RehearsalFailed("the database would still be corrupt: " + after.recovery.cause);
   }
   if (!options.check_backend) after.check = before.check;
-  if (only_commit && plan.backend_pages > 0) {
+  if (only_commit && plan.database.backend_pages > 0) {
     ASSIGN_OR_RETURN(const auto backend, (*overlay)->Open(after.backend_path));
     const Status sound = bolt::CheckCommit(*backend, after.backend_path,
                                            plan.compacts_database() ? plan.stand_ins : plan.edits);
@@ -199,7 +200,7 @@ Result<Rehearsal> RehearseOn(const FileView& data, const Findings& before, Plan&
   if (!plan.nothing_to_do()) {
     RETURN_IF_ERROR(CheckEntriesKept(data, before, **overlay, after, plan));
   }
-  if (after.check && plan.backend_pages > 0 && !after.check->clean()) {
+  if (after.check && plan.database.backend_pages > 0 && !after.check->clean()) {
     return RehearsalFailed(fmt::format("page {} of the database would be corrupt: {}",
                                        after.check->problems.front().page,
                                        after.check->problems.front().reason));

@@ -123,6 +123,46 @@ struct CompactionSummary {
   bool exceeds_quota() const { return quota != 0 && size_after + wal_bytes >= quota; }
 };
 
+// The member and its cluster after the plan, and how they differ from before.
+struct ClusterChange {
+  std::uint64_t id = 0;
+  raftlog::Member survivor;
+  std::uint64_t former_id = 0;
+  std::uint64_t former_member_id = 0;    // 0 if the WAL is missing
+  std::string token;                     // of kRestore with new IDs
+  bool promotes_survivor = false;        // It was a learner.
+  bool ends_downgrade = false;           // which only the leader had yet to declare finished
+  std::vector<raftlog::Member> removed;  // by ascending ID
+  // Also removed: members that are listed but are in no Raft configuration, as after a bare restore.
+  std::vector<raftlog::Member> strays;
+};
+
+struct WalChange {
+  std::uint64_t commit_before = 0;  // the commit index on disk
+  std::uint64_t commit_after = 0;
+  std::uint64_t tail_entries = 0;     // that are kept, and that the database has not applied
+  std::uint64_t carried_entries = 0;  // of kRestore: old entries in the new WAL
+  std::uint64_t appended_entries = 0;
+  std::uint64_t cut_bytes = 0;                       // of a torn last record
+  std::optional<std::uint64_t> drops_entries_after;  // Entries above this index are not kept.
+  // New data for entries that the database has not applied, by index. Renumbering comes after this.
+  std::map<std::uint64_t, Bytes> replaced_entries;
+  Renumbering renumbering;
+  std::uint64_t rewritten_from = 0;  // the first entry that kForceNewCluster renumbers, or 0
+  bool bumps_term = false;
+};
+
+struct DatabaseChange {
+  std::uint64_t revision_before = 0;
+  std::uint64_t revision_after = 0;  // with the bump
+  bool lists_again = false;          // Every client relists, because its revision is compacted.
+  // Clients may remember what the survivor does not have, and nothing will tell them.
+  bool misleads_clients = false;
+  std::uint64_t backend_pages = 0;  // the number of writes to the file, with its meta page
+  bool refuses_writes = false;      // The NOSPACE alarm is or was set, and no space is freed.
+  std::optional<CompactionSummary> compaction;
+};
+
 struct Plan : Promise {
   Strategy strategy = Strategy::kForceNewCluster;
   edit::EditList edits;     // empty: nothing to do
@@ -132,42 +172,9 @@ struct Plan : Promise {
   std::shared_ptr<edit::Builder> builder;
   edit::EditList stand_ins;
 
-  std::uint64_t cluster_id = 0;  // afterwards
-  raftlog::Member survivor;      // afterwards
-  std::uint64_t former_cluster_id = 0;
-  std::uint64_t former_member_id = 0;    // 0: the log that would tell is missing
-  std::string token;                     // of kRestore with new IDs
-  bool promotes_survivor = false;        // it was a learner
-  bool ends_downgrade = false;           // that was over, but for the leader's word
-  std::vector<raftlog::Member> removed;  // by this plan, ascending ID
-  // Also removed: listed, but in no configuration, as a bare restore leaves members of before.
-  std::vector<raftlog::Member> strays;
-  std::uint64_t commit_before = 0;  // commit index on disk
-  std::uint64_t commit_after = 0;
-  std::uint64_t appended_entries = 0;
-  std::uint64_t carried_entries = 0;  // of kRestore: old entries in the new log
-  // Of kForceNewCluster: entries from here on are written once more, because they refer to revisions
-  // that get other numbers. 0: none.
-  std::uint64_t rewritten_from = 0;
-  std::uint64_t cut_bytes = 0;     // of a torn last record
-  std::uint64_t tail_entries = 0;  // entries that live only in the log and are kept
-  // Newest revision that the backend holds, and the one that it will hold when it is raised.
-  std::uint64_t revision_before = 0;
-  std::uint64_t revision_after = 0;
-  Renumbering renumbering;   // of the log entries that the backend has not applied
-  bool lists_again = false;  // every client does, because what it has seen is compacted
-  // Clients may remember what the survivor does not have, and nothing will tell them.
-  bool misleads_clients = false;
-  std::uint64_t backend_pages =
-      0;  // pieces of the backend that are written, its meta page included
-  // Alarm NOSPACE is or was set: etcd leads, and refuses every write until space was freed.
-  bool refuses_writes = false;
-  bool bumps_term = false;
-  std::optional<CompactionSummary> compaction;
-  // New data for entries that the database has not applied, by index. Renumbering comes after this.
-  std::map<std::uint64_t, Bytes> replaced_entries;
-
-  std::optional<std::uint64_t> drops_entries_after;  // WAL entries above this index are not kept
+  ClusterChange cluster;
+  WalChange wal;
+  DatabaseChange database;
 
   // One line each, for people.
   std::vector<Prose> warnings;
@@ -179,7 +186,9 @@ struct Plan : Promise {
   }
   bool nothing_to_do() const { return edits.empty(); }
   // The member's own database is replaced by a compacted one.
-  bool compacts_database() const { return compaction && !compaction->old_files.empty(); }
+  bool compacts_database() const {
+    return database.compaction && !database.compaction->old_files.empty();
+  }
 };
 
 // `data` is what the findings were made from. Errors (kDataDamaged, hint with what would work) name

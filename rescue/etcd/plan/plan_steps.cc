@@ -100,7 +100,8 @@ bool IsReadyToDowngrade(const Findings& findings) {
 std::string DescribeDowngrade(const Findings& findings, const Plan& plan) {
   const unsigned minor = MinorOf(findings.DowngradeTarget());
   const std::string target = ReleaseOf(minor);
-  if (plan.ends_downgrade) return fmt::format("this plan completes the downgrade to {}", target);
+  if (plan.cluster.ends_downgrade)
+    return fmt::format("this plan completes the downgrade to {}", target);
   const std::string finish =
       IsReadyToDowngrade(findings)
           ? "start " + target
@@ -253,13 +254,15 @@ Status AddRaise(const FileView& data, const Findings& findings, const PlanOption
                 Plan& plan, bolt::TransactionRequest& request) {
   const Backend& backend = *findings.backend;
   const std::uint64_t latest = backend.revision();
-  plan.revision_before = plan.revision_after = latest;
-  plan.renumbering = FormerRaise(findings);
-  ASSIGN_OR_RETURN(plan.misleads_clients, ClientsMayKnowMore(data, findings, plan));
-  plan.bumps_term =
-      plan.misleads_clients || !plan.removed.empty() || options.bump_basis.predates_rescues;
-  const bool clients_may_be_ahead = plan.misleads_clients || options.bump_basis.predates_rescues;
-  const bool is_usual = !options.bump_revision && (options.mark_compacted || plan.misleads_clients);
+  plan.database.revision_before = plan.database.revision_after = latest;
+  plan.wal.renumbering = FormerRaise(findings);
+  ASSIGN_OR_RETURN(plan.database.misleads_clients, ClientsMayKnowMore(data, findings, plan));
+  plan.wal.bumps_term = plan.database.misleads_clients || !plan.cluster.removed.empty() ||
+                        options.bump_basis.predates_rescues;
+  const bool clients_may_be_ahead =
+      plan.database.misleads_clients || options.bump_basis.predates_rescues;
+  const bool is_usual =
+      !options.bump_revision && (options.mark_compacted || plan.database.misleads_clients);
   const std::uint64_t by =
       is_usual ? ChooseRevisionBump(latest, options.bump_basis) : options.bump();
   const bool compacts = is_usual || options.mark_compacted || (options.compact && by != 0);
@@ -275,11 +278,11 @@ Status AddRaise(const FileView& data, const Findings& findings, const PlanOption
                 fmt::format("cannot bump the revision by {}: the value is too large", by),
                 "use a smaller value, such as 1000000000");
   }
-  plan.lists_again = compacts;
-  if (compacts) plan.misleads_clients = false;
+  plan.database.lists_again = compacts;
+  if (compacts) plan.database.misleads_clients = false;
   // The newest revision is a bump already. It is enough unless other members went on from it. It also
   // has to stay if the WAL still has the numbers from before it.
-  ASSIGN_OR_RETURN(const bool wal_lags, NeedsRenumbering(data, findings, plan.renumbering));
+  ASSIGN_OR_RETURN(const bool wal_lags, NeedsRenumbering(data, findings, plan.wal.renumbering));
   if (backend.latest_is_marker && (!compacts || backend.compacted >= latest) &&
       (wal_lags || !clients_may_be_ahead)) {
     if (is_usual) return {};
@@ -289,18 +292,18 @@ Status AddRaise(const FileView& data, const Findings& findings, const PlanOption
                     latest));
     return {};
   }
-  plan.revision_after = latest + by;
+  plan.database.revision_after = latest + by;
   plan.state.bump = {latest, latest + by};
-  plan.renumbering = Raise(findings, latest, by, std::max<std::uint64_t>(backend.compacted, 1));
-  if (options.wal_spans_bumps) plan.renumbering.earlier_bump_unit = kRevisionUnit;
-  const auto encoded = EncodeRevision({plan.revision_after, 0});
+  plan.wal.renumbering = Raise(findings, latest, by, std::max<std::uint64_t>(backend.compacted, 1));
+  if (options.wal_spans_bumps) plan.wal.renumbering.earlier_bump_unit = kRevisionUnit;
+  const auto encoded = EncodeRevision({plan.database.revision_after, 0});
   const ByteView key = ByteView(encoded).first(kRevisionSize);
   SetKey(request, kKeyBucket, key, ByteView());
   if (compacts) SetKey(request, "meta", AsBytes("scheduledCompactRev"), key);
   plan.kept.push_back(fmt::format(
       "every key and its revision numbers are kept; new writes start after revision {} instead of "
       "{}{}",
-      plan.revision_after, latest,
+      plan.database.revision_after, latest,
       compacts ? ", and older revisions are marked compacted so that clients resync" : ""));
   return {};
 }
@@ -309,7 +312,7 @@ void AddAlarmChanges(const Findings& findings, const PlanOptions& options, bool 
                      Plan& plan, bolt::TransactionRequest& request) {
   const auto clears = [&](const Alarm& alarm) {
     if (replay_needs_alarms) return false;
-    return options.clear_alarms || (plan.compaction && alarm.type == AlarmType::kNoSpace);
+    return options.clear_alarms || (plan.database.compaction && alarm.type == AlarmType::kNoSpace);
   };
   const bool may_have_rejected = findings.tail.may_write + findings.tail.undecodable > 0 ||
                                  findings.tail.requests.contains(RequestKind::kLeaseGrant);
@@ -352,7 +355,7 @@ Result<bolt::CommitPlan> PlanBackend(const FileView& data, const Findings& findi
   auto commit = bolt::PlanCommit(*file, findings.backend_path, request);
   if (!commit)
     return Fail(std::move(commit.error().Within("cannot plan the database transaction")));
-  plan.backend_pages = commit->edits.size();
+  plan.database.backend_pages = commit->edits.size();
   return commit;
 }
 
@@ -436,7 +439,7 @@ void ExplainState(const Findings& findings, const PlanOptions& options, Plan& pl
   const auto no_space = [](const Alarm& alarm) { return alarm.type == AlarmType::kNoSpace; };
   // Also when the alarm is cleared: the database is as full as it was.
   const bool full = !options.compact && std::ranges::any_of(backend.alarms, no_space);
-  plan.refuses_writes =
+  plan.database.refuses_writes =
       full || std::ranges::any_of(findings.alarm_requests, [&](const AlarmAt& at) {
         return !options.compact && at.request.activate && no_space(at.request.alarm);
       });
@@ -461,13 +464,14 @@ void ExplainState(const Findings& findings, const PlanOptions& options, Plan& pl
               "`etcdctl alarm disarm` after etcd starts"));
   }
   // In the same breath, so that "nothing" stays what a plan without losses says.
-  const bool is_bumped = plan.lists_again && plan.revision_after > plan.revision_before;
+  const bool is_bumped =
+      plan.database.lists_again && plan.database.revision_after > plan.database.revision_before;
   if ((is_bumped || options.compact) && plan.loss.none() && !plan.lost.empty()) {
     plan.lost.back() += ". Previous revisions of keys can no longer be read";
   }
   if (!findings.DowngradeTarget().empty())
     plan.warnings.push_back(DescribeDowngrade(findings, plan));
-  for (const auto& url : plan.survivor.peer_urls) {
+  for (const auto& url : plan.cluster.survivor.peer_urls) {
     if (url.find("localhost") == std::string::npos) continue;
     plan.warnings.push_back(
         Offer("peer URL {} is only reachable from this machine, so members on other machines "

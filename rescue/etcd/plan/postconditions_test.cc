@@ -110,14 +110,14 @@ void CheckPostconditions(const std::filesystem::path& archive, bool is_37) {
   options.bump_revision = 0;  // the log's entries are as they were
   const Plan plan = MakePlan(*data, before, options).value();
   const auto after = edit::MakeOverlay(*data, plan.edits).value();
-  const std::uint64_t id = plan.survivor.id;
+  const std::uint64_t id = plan.cluster.survivor.id;
   const std::uint64_t index = before.ConsistentIndex();
   const std::uint64_t term = before.backend->term;
 
   // The log: checksum, metadata, {0,0}, state, snapshot, the tail, state.
   ExpectedLog log;
   log.Record(4, "", /*has_data=*/false);
-  log.Record(1, Message().Number(1, id).Number(2, plan.cluster_id).bytes());
+  log.Record(1, Message().Number(1, id).Number(2, plan.cluster.id).bytes());
   log.Record(5, Message().Number(1, 0).Number(2, 0).bytes());
   log.Record(3, StateOf(term, id, index));
   log.Record(5, Message().Number(1, index).Number(2, term).Text(3, ConfStateOf(id)).bytes());
@@ -145,12 +145,13 @@ void CheckPostconditions(const std::filesystem::path& archive, bool is_37) {
   CHECK(CountKeys(*after, "members") == 1);
   CHECK(CountKeys(*after, "members_removed") == 0);
   std::string urls;
-  for (const auto& url : plan.survivor.peer_urls)
+  for (const auto& url : plan.cluster.survivor.peer_urls)
     urls += (urls.empty() ? "\"" : ",\"") + url + "\"";
   std::string member = "{\"id\":" + std::to_string(id) + ",\"peerURLs\":[" + urls + "]";
-  if (!plan.survivor.name.empty()) member += ",\"name\":\"" + plan.survivor.name + "\"";
-  if (!plan.survivor.client_urls.empty()) {
-    member += ",\"clientURLs\":[\"" + plan.survivor.client_urls.front() + "\"]";
+  if (!plan.cluster.survivor.name.empty())
+    member += ",\"name\":\"" + plan.cluster.survivor.name + "\"";
+  if (!plan.cluster.survivor.client_urls.empty()) {
+    member += ",\"clientURLs\":[\"" + plan.cluster.survivor.client_urls.front() + "\"]";
   }
   CHECK(ReadBucketKey(*after, "members", hex) == member + "}");
   CHECK(ReadBucketKey(*after, "meta", "confState") ==

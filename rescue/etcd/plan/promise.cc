@@ -91,27 +91,27 @@ void PromiseState(const Findings& source, Plan& plan) {
   state.users = source.backend->users;
   // A compaction replaces the requests that etcd has rejected.
   const std::uint64_t logged =
-      CountLoggedWrites(source, plan.drops_entries_after.value_or(source.LastIndex()));
-  state.highest_revision = state.revision + Excess(logged, plan.replaced_entries.size());
+      CountLoggedWrites(source, plan.wal.drops_entries_after.value_or(source.LastIndex()));
+  state.highest_revision = state.revision + Excess(logged, plan.wal.replaced_entries.size());
 }
 
 Status PromiseKeys(const FileView& data, const Findings& source, const Plan& plan,
                    PromisedState& state) {
   const bool is_rebuilt = plan.strategy == Strategy::kRebuild;
-  const bool copies_writes = plan.carried_entries > 0 && source.tail.may_write > 0;
+  const bool copies_writes = plan.wal.carried_entries > 0 && source.tail.may_write > 0;
   if (plan.state.revision == 0 ||
-      !(is_rebuilt || copies_writes || plan.compaction || !source.amends.empty()))
+      !(is_rebuilt || copies_writes || plan.database.compaction || !source.amends.empty()))
     return {};
   Findings kept = source;
   if (is_rebuilt) kept.backend.reset();
   // The old WAL does not foretell the new one if its revisions are from another side of a bump than
   // the database's, or if an alarm may be cleared before it is applied.
   const bool is_foretold =
-      plan.renumbering.earlier_bump_unit == 0 &&
+      plan.wal.renumbering.earlier_bump_unit == 0 &&
       (is_rebuilt || (!source.backend->latest_is_marker && source.backend->alarms.empty() &&
                       source.alarm_requests.empty()));
   const std::uint64_t through =
-      is_foretold ? plan.drops_entries_after.value_or(source.LastIndex()) : 0;
+      is_foretold ? plan.wal.drops_entries_after.value_or(source.LastIndex()) : 0;
   ASSIGN_OR_RETURN(const KeysAndHash read, ReadKeysOrFail(data, kept, {.through = through}));
   if (read.keys) state.keys.push_back(read.keys);
   // A WAL that is too long to replay is only counted.

@@ -136,8 +136,8 @@ void Explain(const Findings& findings, const std::string& aside, Plan& plan) {
   std::uint64_t bytes = 0;
   for (const auto& entry : findings.log->entries) bytes += entry.data_size;
   plan.kept = {
-      fmt::format("cluster ID {} and member ID {}", Hex16(plan.cluster_id),
-                  Hex16(plan.survivor.id)),
+      fmt::format("cluster ID {} and member ID {}", Hex16(plan.cluster.id),
+                  Hex16(plan.cluster.survivor.id)),
       fmt::format("every write: the WAL is complete, and etcd rebuilds the database from its {} "
                   "({}) at startup",
                   Plural(findings.log->entries.size(), "# entry", "# entries"), FormatSize(bytes))};
@@ -274,12 +274,13 @@ Result<Plan> PlanRebuild(const FileView& data, const Findings& findings, const P
   PromiseState(unapplied, plan);
   std::ranges::move(plan.edits, std::back_inserter(emptied.edits));
   plan.edits = BehindGuard(std::move(emptied.edits), findings.log->segments.back().path);
-  plan.backend_pages = 1;  // a backend that has to be checked afterwards
-  plan.tail_entries = 0;   // nothing is newer than a backend that is given up
-  const std::uint64_t raised_by = plan.revision_after - plan.revision_before;
-  plan.revision_before = findings.backend ? findings.backend->latest.main : 0;
-  plan.revision_after =
-      (was_raised ? plan.revision_before % kRevisionUnit : plan.revision_before) + raised_by;
+  plan.database.backend_pages = 1;  // a backend that has to be checked afterwards
+  plan.wal.tail_entries = 0;        // nothing is newer than a backend that is given up
+  const std::uint64_t raised_by = plan.database.revision_after - plan.database.revision_before;
+  plan.database.revision_before = findings.backend ? findings.backend->latest.main : 0;
+  plan.database.revision_after =
+      (was_raised ? plan.database.revision_before % kRevisionUnit : plan.database.revision_before) +
+      raised_by;
   RETURN_IF_ERROR(AddDivergedWrites(data, findings, plan));
   if (plan.loss.none() && plan.lost.empty()) ExplainNoLoss(unapplied, plan);
   Explain(findings, emptied.aside, plan);

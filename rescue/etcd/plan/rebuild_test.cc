@@ -36,17 +36,17 @@ TEST_CASE("ALostBackendComesOutOfAWholeLog") {
   options.bump_revision = 0;
   const auto plan = MakePlan(*files, findings, options);
   if (!plan) FAIL(plan.error().message);
-  CHECK(plan->misleads_clients);
+  CHECK(plan->database.misleads_clients);
   const auto rehearsed = Rehearse(*files, findings, *plan);
   if (!rehearsed) FAIL(rehearsed.error().message);
   CHECK(plan->loss.none());
-  CHECK(plan->survivor.id == whole.log->metadata.node_id);
-  CHECK(plan->cluster_id == whole.log->metadata.cluster_id);
+  CHECK(plan->cluster.survivor.id == whole.log->metadata.node_id);
+  CHECK(plan->cluster.id == whole.log->metadata.cluster_id);
   // Every entry is there to be applied, from the first one on, and nothing lets etcd skip any.
   const Findings& after = rehearsed->after();
   CHECK(after.ConsistentIndex() == 0);
   CHECK(after.log->entries.front().index == 1);
-  CHECK(after.LastIndex() == whole.LastIndex() + plan->appended_entries);
+  CHECK(after.LastIndex() == whole.LastIndex() + plan->wal.appended_entries);
   CHECK(after.snaps.empty());
   // 3.4 writes records without a configuration, and does not start from them.
   for (const auto& mark : after.log->marks) CHECK((mark.index == 0 || !mark.conf_state));
@@ -97,7 +97,7 @@ TEST_CASE("AllRevisionsOfABackendThatIsMadeAnewAreRaised") {
   const Findings findings = Inspect(*files).value();
   const auto plan = MakePlan(*files, findings, Rebuild());
   if (!plan) FAIL(plan.error().message);
-  CHECK(plan->lists_again);
+  CHECK(plan->database.lists_again);
   CHECK(plan->lost.front().text().starts_with("nothing on this disk is lost"));
   const auto rehearsed = Rehearse(*files, findings, *plan);
   if (!rehearsed) FAIL(rehearsed.error().message);
@@ -107,7 +107,7 @@ TEST_CASE("AllRevisionsOfABackendThatIsMadeAnewAreRaised") {
   REQUIRE(after.snaps.size() == 1);
   CHECK(after.snaps.front().metadata.index == kMembers);
   CHECK(after.backend->latest.main == 1 + kRevisionUnit);
-  CHECK(after.LastIndex() == findings.LastIndex() + plan->appended_entries);
+  CHECK(after.LastIndex() == findings.LastIndex() + plan->wal.appended_entries);
   CHECK(Verify(after));
   // Nothing names a revision of before: the survivor's last one is far below.
   const auto view = edit::MakeOverlay(*files, plan->edits).value();
@@ -131,12 +131,12 @@ TEST_CASE("ALogThatAFormerRescueHasRaisedMakesTheBackendAnew") {
   const Findings found = Inspect(*files).value();
   const std::uint64_t latest = found.backend->latest.main;
   const Plan rescue = MakePlan(*files, found, {}).value();
-  REQUIRE(rescue.revision_after == latest + kRevisionUnit);
+  REQUIRE(rescue.database.revision_after == latest + kRevisionUnit);
   const auto rescued = edit::MakeOverlay(*files, rescue.edits).value();
   const raftlog::Log log = raftlog::ReadLog(*rescued, kLogDirectory).value();
   // InternalRaftRequest{put = 4}, then {compaction = 7: {revision = 1}} of what that made.
   std::string number;
-  for (std::uint64_t rest = rescue.revision_after + 1; rest > 0; rest >>= 7) {
+  for (std::uint64_t rest = rescue.database.revision_after + 1; rest > 0; rest >>= 7) {
     number += static_cast<char>((rest & 0x7f) | (rest > 0x7f ? 0x80 : 0));
   }
   std::vector<raftlog::Entry> entries(2);
@@ -164,8 +164,8 @@ TEST_CASE("ALogThatAFormerRescueHasRaisedMakesTheBackendAnew") {
   raftlog::EntryReader reader(*view, *after.log);
   const auto named = NamedRevisions(reader.Read(*after.log->Find(entries[1].index)).value().data);
   const std::uint64_t bump = after.backend->latest.main / kRevisionUnit * kRevisionUnit;
-  CHECK(bump > rescue.revision_after);
-  CHECK(named.value() == std::vector{bump + rescue.revision_before + 1});
+  CHECK(bump > rescue.database.revision_after);
+  CHECK(named.value() == std::vector{bump + rescue.database.revision_before + 1});
 }
 
 // An etcd 3.5 ends at the entry that sets version 3.6, and nobody can join while a downgrade is on.
@@ -199,7 +199,7 @@ TEST_CASE("AfterADowngradeTheLogSetsTheOlderVersionOnly") {
   CHECK(findings.log_was_downgraded);
   CHECK(findings.DowngradeTarget() == "3.5.0");
   const Plan plan = MakePlan(*data, findings, Rebuild()).value();
-  CHECK(plan.ends_downgrade);
+  CHECK(plan.cluster.ends_downgrade);
   const auto rehearsed = Rehearse(*data, findings, plan);
   if (!rehearsed) FAIL(rehearsed.error().message);
   const Findings& after = rehearsed->after();

@@ -269,7 +269,7 @@ class LogBuilder final : public edit::Builder {
         BuildLog(data, JoinPath(edit.path, kLongSegment), like.attributes, data, findings, member));
     ASSIGN_OR_RETURN(const raftlog::Log log, raftlog::ReadLog(data, edit.path));
     if (log.end.kind == raftlog::LogEndKind::kClean &&
-        log.last_index() == member.plan.commit_after) {
+        log.last_index() == member.plan.wal.commit_after) {
       return {};
     }
     return Fail(ErrorKind::kOther, "io",
@@ -305,7 +305,7 @@ Result<edit::BuildDirectory> PlanBuild(const FileView& data, const Findings& fin
       findings.ConsistentIndex() + 1, member.through, end.offset, end.path, end.crc,
       Hex16(member.log.metadata.node_id), Hex16(member.log.metadata.cluster_id), member.carry.shift,
       member.carry.renumbering.by, member.carry.without_alarms ? ", without alarms" : "");
-  const std::uint64_t entries = member.plan.carried_entries + member.appended.size();
+  const std::uint64_t entries = member.plan.wal.carried_entries + member.appended.size();
   const std::uint64_t bytes = member.tail_bytes + (entries + 64) * kMostFrame;
   return edit::BuildDirectory{std::string(kNewLog), std::move(recipe), bytes, directory.attributes};
 }

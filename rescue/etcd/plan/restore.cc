@@ -118,7 +118,7 @@ raftlog::FreshLog DescribeLog(const Findings& findings, const Plan& plan,
   if (findings.log && findings.log->hard_state) {
     last.term = std::max(last.term, findings.log->hard_state->term);
   }
-  if (plan.bumps_term) last.term = BumpedTerm(last.term, plan.revision_after);
+  if (plan.wal.bumps_term) last.term = BumpedTerm(last.term, plan.database.revision_after);
   if (last != *log.first_state) log.last_state = last;
   if (findings.log) {
     log.wire_form = findings.log->wire_form;
@@ -136,8 +136,8 @@ void AppendRequests(std::vector<Bytes> requests, NewMember& member) {
         {last.term, ++last.commit, raftlog::EntryType::kNormal, std::move(request)});
   }
   member.log.last_state = last;
-  member.plan.commit_after = last.commit;
-  member.plan.appended_entries = member.appended.size();
+  member.plan.wal.commit_after = last.commit;
+  member.plan.wal.appended_entries = member.appended.size();
 }
 
 // Only a compacted copy, or a defragmented database, has no free page.
@@ -174,21 +174,21 @@ void Explain(const Findings& findings, const PlanOptions& options, const Carried
   plan.kept.push_back(
       fmt::format("all keys in the database, at revision {} (WAL entries applied up to index {})",
                   findings.backend->latest.main, findings.ConsistentIndex()));
-  if (plan.carried_entries > 0) {
+  if (plan.wal.carried_entries > 0) {
     plan.kept.push_back(
         fmt::format("{} (up to {}), which {} copied to the new WAL",
-                    Plural(plan.carried_entries, "# newer WAL entry", "# newer WAL entries"),
+                    Plural(plan.wal.carried_entries, "# newer WAL entry", "# newer WAL entries"),
                     Plural(findings.tail.may_write, "# revision", "# revisions"),
-                    Plural(plan.carried_entries, "is", "are")));
+                    Plural(plan.wal.carried_entries, "is", "are")));
   }
   if (options.keep_ids) {
-    plan.kept.push_back(fmt::format("cluster ID {} and member ID {}", Hex16(plan.cluster_id),
-                                    Hex16(plan.survivor.id)));
+    plan.kept.push_back(fmt::format("cluster ID {} and member ID {}", Hex16(plan.cluster.id),
+                                    Hex16(plan.cluster.survivor.id)));
   } else {
     plan.warnings.push_back(
         fmt::format("the restore sets a new cluster ID {} and member ID {} (cluster token {}), so "
                     "the old members cannot rejoin with their data",
-                    Hex16(plan.cluster_id), Hex16(plan.survivor.id), plan.token));
+                    Hex16(plan.cluster.id), Hex16(plan.cluster.survivor.id), plan.cluster.token));
   }
   if (carried.emptied > 0) {
     plan.warnings.push_back(fmt::format(
@@ -197,7 +197,7 @@ void Explain(const Findings& findings, const PlanOptions& options, const Carried
         Plural(carried.emptied, "an empty entry, because it", "empty entries, because they"),
         options.clear_alarms ? " or raised an alarm" : ""));
   }
-  if (plan.survivor.name.empty()) {
+  if (plan.cluster.survivor.name.empty()) {
     plan.warnings.emplace_back(
         "the survivor's name is unknown; etcd sets it from its --name flag at startup");
   }
@@ -231,10 +231,10 @@ Result<Named> NameMember(const Findings& findings, const PlanOptions& options) {
 Plan FormerMember(const Findings& findings, const Named& named) {
   Plan plan;
   plan.strategy = Strategy::kRestore;
-  plan.former_cluster_id = named.identity.cluster_id;
-  plan.former_member_id = named.identity.self.id;
-  plan.survivor = named.self;
-  plan.commit_before = findings.CommitIndex();
+  plan.cluster.former_id = named.identity.cluster_id;
+  plan.cluster.former_member_id = named.identity.self.id;
+  plan.cluster.survivor = named.self;
+  plan.wal.commit_before = findings.CommitIndex();
   return plan;
 }
 
@@ -244,12 +244,12 @@ Result<NewMember> MakeMember(const FileView& data, const Findings& findings,
   NewMember member;
   Plan& plan = member.plan;
   plan = FormerMember(findings, named);
-  plan.survivor.id = ids.node_id;
-  plan.cluster_id = ids.cluster_id;
-  plan.token = options.keep_ids ? "" : options.token;
-  plan.removed = identity.others;
-  plan.promotes_survivor = identity.self.is_learner;
-  plan.ends_downgrade = DowngradeIsOver(findings);
+  plan.cluster.survivor.id = ids.node_id;
+  plan.cluster.id = ids.cluster_id;
+  plan.cluster.token = options.keep_ids ? "" : options.token;
+  plan.cluster.removed = identity.others;
+  plan.cluster.promotes_survivor = identity.self.is_learner;
+  plan.cluster.ends_downgrade = DowngradeIsOver(findings);
 
   const Base base = ChooseBase(findings);
   CarryOptions& carry = member.carry;
@@ -266,9 +266,9 @@ Result<NewMember> MakeMember(const FileView& data, const Findings& findings,
   plan.loss = carried.loss;
   plan.lost = carried.lost;
   if (LogIsForeign(findings)) {
-    plan.drops_entries_after = 0;
+    plan.wal.drops_entries_after = 0;
   } else if (carried.through < findings.LastIndex()) {
-    plan.drops_entries_after = carried.through;
+    plan.wal.drops_entries_after = carried.through;
   }
   if (!rejected_v2.empty()) {
     plan.warnings.push_back(
@@ -276,9 +276,9 @@ Result<NewMember> MakeMember(const FileView& data, const Findings& findings,
                     "drops the v2 data; to keep it, configure the node to run {} and plan again",
                     findings.StartingRelease(), rejected_v2, findings.Release()));
   }
-  plan.carried_entries = plan.tail_entries = carried.entries;
-  plan.commit_after = base.index + carried.entries;
-  if (findings.log) plan.cut_bytes = findings.log->end.cut_bytes();
+  plan.wal.carried_entries = plan.wal.tail_entries = carried.entries;
+  plan.wal.commit_after = base.index + carried.entries;
+  if (findings.log) plan.wal.cut_bytes = findings.log->end.cut_bytes();
   if (findings.HasV2Keys()) {
     plan.loss.v2_keys = true;
     plan.lost.emplace_back(
@@ -287,16 +287,16 @@ Result<NewMember> MakeMember(const FileView& data, const Findings& findings,
 
   ASSIGN_OR_RETURN(const auto tail,
                    BeginCompaction(data, findings, options, carried.through, plan));
-  carry.replaced = plan.replaced_entries;
+  carry.replaced = plan.wal.replaced_entries;
   if (tail.needs_alarm) carry.without_alarms = false;
   bolt::TransactionRequest request;
   AddDatabaseState(findings, plan, request);
   const std::vector<std::uint64_t> removed = RemovedAfter(options, identity);
-  AddMembership({plan.survivor}, removed, request);
+  AddMembership({plan.cluster.survivor}, removed, request);
   AddMetaChanges(findings, base, ids, request);
   RETURN_IF_ERROR(AddRaise(data, findings, options, plan, request));
   AddCompactionMarks(plan, request);
-  carry.renumbering = plan.renumbering;
+  carry.renumbering = plan.wal.renumbering;
   AddAlarmChanges(findings, options, tail.needs_alarm, plan, request);
   ASSIGN_OR_RETURN(member.backend, PlanBackend(data, findings, request, plan));
 
@@ -304,13 +304,13 @@ Result<NewMember> MakeMember(const FileView& data, const Findings& findings,
   snapshot.metadata.index = base.index;
   snapshot.metadata.term = base.term;
   snapshot.metadata.conf_state.voters = {ids.node_id};
-  snapshot.store.members[ids.node_id] = plan.survivor;
+  snapshot.store.members[ids.node_id] = plan.cluster.survivor;
   snapshot.store.removed = {removed.begin(), removed.end()};
   snapshot.store.cluster_version = findings.ClusterVersion();
   member.log = DescribeLog(findings, plan, snapshot, ids, carried);
   // The new WAL begins after the alarm, unless the database keeps that.
   if (tail.needs_alarm) AppendRequests(DisarmRequests(tail), member);
-  AppendRequests(CompactionRequests(tail, plan.revision_after), member);
+  AppendRequests(CompactionRequests(tail, plan.database.revision_after), member);
   Explain(findings, options, carried, plan);
   ExplainState(findings, options, plan);
   return member;
@@ -327,7 +327,7 @@ Result<NewMember> PlanNewMember(const FileView& data, const Findings& findings,
 
 Status WriteNewLog(const FileView& data, const Findings& findings, const NewMember& member,
                    const raftlog::TakeBytes& take) {
-  if (member.plan.carried_entries == 0) return raftlog::StreamFreshLog(member.log, {}, take);
+  if (member.plan.wal.carried_entries == 0) return raftlog::StreamFreshLog(member.log, {}, take);
   TailReader tail(data, findings, member.carry, member.through);
   auto appended = member.appended.begin();
   const auto next = [&]() -> Result<std::optional<raftlog::Entry>> {
@@ -346,9 +346,9 @@ Result<Plan> PlanRestore(const FileView& data, const Findings& findings,
   if (NothingToRestore(findings, options, named.identity) &&
       (options.keep_ids || options.token_is_random || has_ids)) {
     Plan plan = FormerMember(findings, named);
-    plan.cluster_id = named.identity.cluster_id;
-    plan.commit_after = plan.commit_before;
-    plan.revision_before = plan.revision_after = findings.backend->latest.main;
+    plan.cluster.id = named.identity.cluster_id;
+    plan.wal.commit_after = plan.wal.commit_before;
+    plan.database.revision_before = plan.database.revision_after = findings.backend->latest.main;
     plan.kept.emplace_back("everything: the survivor is already the only member");
     return plan;
   }

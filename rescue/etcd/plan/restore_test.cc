@@ -76,12 +76,12 @@ TEST_CASE("RestoreInPlaceGivesASingleMemberOfANewCluster") {
   const Survivor survivor(name);
   const auto restored = Rehearsed(survivor, RestoreOptions());
   const Plan& plan = restored.plan;
-  const std::uint64_t id = DeriveMemberId(plan.survivor.peer_urls, "a-token");
-  CHECK(plan.survivor.id == id);
-  CHECK(plan.cluster_id == DeriveClusterId({id}));
-  CHECK(plan.cluster_id != plan.former_cluster_id);
-  CHECK(restored.findings.log->metadata == raftlog::Metadata{id, plan.cluster_id});
-  CHECK(plan.carried_entries == survivor.findings.tail.entries);
+  const std::uint64_t id = DeriveMemberId(plan.cluster.survivor.peer_urls, "a-token");
+  CHECK(plan.cluster.survivor.id == id);
+  CHECK(plan.cluster.id == DeriveClusterId({id}));
+  CHECK(plan.cluster.id != plan.cluster.former_id);
+  CHECK(restored.findings.log->metadata == raftlog::Metadata{id, plan.cluster.id});
+  CHECK(plan.wal.carried_entries == survivor.findings.tail.entries);
   CHECK(plan.loss.none());
 
   // The new log leads on from where the backend is, to where the old one ended.
@@ -97,7 +97,7 @@ TEST_CASE("RestoreInPlaceGivesASingleMemberOfANewCluster") {
   CHECK(after.snaps[0].metadata.index == ci);
   CHECK(after.snaps[0].metadata.conf_state.voters == std::vector{id});
   CHECK(after.snaps[0].store.members.size() == 1);
-  CHECK(after.backend->members == std::vector{plan.survivor});
+  CHECK(after.backend->members == std::vector{plan.cluster.survivor});
   CHECK(after.backend->removed.empty());
   CHECK(Verify(after));
 }
@@ -135,15 +135,15 @@ TEST_CASE("KeepIdsKeepsThemAndBarsTheOthers") {
   options.keep_ids = true;
   const auto restored = Rehearsed(survivor, options);
   CHECK(restored.findings.log->metadata == survivor.findings.log->metadata);
-  CHECK(restored.plan.survivor.id == survivor.findings.log->metadata.node_id);
-  REQUIRE_FALSE(restored.plan.removed.empty());
+  CHECK(restored.plan.cluster.survivor.id == survivor.findings.log->metadata.node_id);
+  REQUIRE_FALSE(restored.plan.cluster.removed.empty());
   const std::set<std::uint64_t> removed(restored.findings.backend->removed.begin(),
                                         restored.findings.backend->removed.end());
-  for (const auto& member : restored.plan.removed) {
+  for (const auto& member : restored.plan.cluster.removed) {
     CHECK(removed.contains(member.id));
     CHECK(restored.findings.snaps[0].store.removed.contains(member.id));
   }
-  CHECK_FALSE(removed.contains(restored.plan.survivor.id));
+  CHECK_FALSE(removed.contains(restored.plan.cluster.survivor.id));
 }
 
 TEST_CASE("ASecondRestoreHasNothingToDo") {
@@ -264,7 +264,7 @@ TEST_CASE("PeerUrlsCanChangeUnderBothStrategies", "[exhaustive]") {
   const auto restored = Rehearsed(survivor, options);
   const std::vector<std::string> sorted = {"http://10.0.0.5:2380", "https://[fd00::1]:2380",
                                            "https://cp-0.example:2380"};
-  CHECK(restored.plan.survivor.peer_urls == sorted);
+  CHECK(restored.plan.cluster.survivor.peer_urls == sorted);
 }
 
 TEST_CASE("OddPeerUrlsAreRefused") {

@@ -54,8 +54,8 @@ TEST_CASE("WhereOthersMayHaveAcknowledgedMoreEveryClientListsAgain", "[exhaustiv
   const std::uint64_t latest = survivor.findings.backend->latest.main;
   PlanOptions options = OptionsOf(strategy);
   const auto raised = Rehearsed(*survivor.files, survivor.findings, options);
-  CHECK(raised.plan.lists_again);
-  CHECK_FALSE(raised.plan.misleads_clients);
+  CHECK(raised.plan.database.lists_again);
+  CHECK_FALSE(raised.plan.database.misleads_clients);
   CHECK(raised.plan.lost.back().text().contains("can no longer be read"));
   CHECK(raised.findings.backend->latest == Revision{latest + kRevisionUnit, 0});
   CHECK(raised.findings.backend->compacted == latest + kRevisionUnit);
@@ -68,8 +68,8 @@ TEST_CASE("WhereOthersMayHaveAcknowledgedMoreEveryClientListsAgain", "[exhaustiv
   options.bump_revision = 0;
   const auto plain = Rehearsed(*survivor.files, survivor.findings, options);
   CHECK(plain.findings.backend->latest.main == latest);
-  CHECK_FALSE(plain.plan.lists_again);
-  CHECK(plain.plan.misleads_clients);
+  CHECK_FALSE(plain.plan.database.lists_again);
+  CHECK(plain.plan.database.misleads_clients);
 }
 
 TEST_CASE("OfTwoMembersNoneCanHaveAcknowledgedMoreThanTheOther") {
@@ -88,10 +88,10 @@ TEST_CASE("OfTwoMembersNoneCanHaveAcknowledgedMoreThanTheOther") {
       raftlog::PlanAppend(log, {&removal, 1}, {removal.term, 0, removal.index}).value();
   const auto two = edit::MakeOverlay(*survivor.files, removed.edits).value();
   const auto raised = Rehearsed(*two, Inspect(*two).value(), {});
-  CHECK(raised.plan.removed.size() == 1);
-  CHECK(raised.plan.revision_after == raised.plan.revision_before);
-  CHECK_FALSE(raised.plan.lists_again);
-  CHECK_FALSE(raised.plan.misleads_clients);
+  CHECK(raised.plan.cluster.removed.size() == 1);
+  CHECK(raised.plan.database.revision_after == raised.plan.database.revision_before);
+  CHECK_FALSE(raised.plan.database.lists_again);
+  CHECK_FALSE(raised.plan.database.misleads_clients);
   CHECK(raised.plan.lost ==
         std::vector<Prose>{"nothing: as far back as the WAL goes, no write was acknowledged "
                            "without this member"});
@@ -147,7 +147,7 @@ TEST_CASE("EveryStepOfARaiseIsOneThatAnEtcdCanStartFromAndAnApplyGoesOnFrom", "[
     const std::uint64_t bump = again.findings.backend->latest.main - latest;
     CHECK((bump == kRevisionUnit || (is_raised && bump == 2 * kRevisionUnit)));
     CHECK(entries_of(*again.overlay, again.findings, last) == wanted);
-    CHECK(again.plan.lists_again != alone);
+    CHECK(again.plan.database.lists_again != alone);
   }
 }
 
@@ -164,7 +164,7 @@ TEST_CASE("ABumpRaisesTheRevisionUnderBothStrategies", "[exhaustive]") {
   options.mark_compacted = true;
   const auto restored = Rehearsed(*survivor.files, survivor.findings, options);
   const std::uint64_t expected = survivor.findings.backend->latest.main + 1000000000;
-  CHECK(restored.plan.revision_after == expected);
+  CHECK(restored.plan.database.revision_after == expected);
   CHECK(restored.findings.backend->latest == Revision{expected, 0});
   CHECK(restored.findings.backend->latest_is_marker);
   CHECK(restored.findings.backend->compacted == expected);
@@ -174,7 +174,7 @@ TEST_CASE("ABumpRaisesTheRevisionUnderBothStrategies", "[exhaustive]") {
   // Bumping what was bumped before and not written since changes nothing.
   const auto again = MakePlan(*restored.overlay, restored.findings, options);
   REQUIRE(again);
-  CHECK(again->revision_after == expected);
+  CHECK(again->database.revision_after == expected);
 }
 
 TEST_CASE("ABumpRenumbersWhatTheLogComparesSoThatNoAcknowledgedWriteFails") {

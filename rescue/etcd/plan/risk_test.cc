@@ -80,8 +80,8 @@ TEST_CASE("AnOutdatedDatabaseIsBumpedOnlyIfClientsMayKnowMore") {
   survivor.MoveSnapshotAheadOfDatabase();
   const Plan plan = survivor.PlanWith(Strategy::kRestore);
   CHECK(plan.loss.none());
-  CHECK(plan.lists_again == needs_bump);
-  CHECK((plan.revision_after > plan.revision_before) == needs_bump);
+  CHECK(plan.database.lists_again == needs_bump);
+  CHECK((plan.database.revision_after > plan.database.revision_before) == needs_bump);
 }
 
 TEST_CASE("AnUncommittedRemovalIsARiskOnlyIfTheOthersHadAQuorum") {
@@ -89,7 +89,7 @@ TEST_CASE("AnUncommittedRemovalIsARiskOnlyIfTheOthersHadAQuorum") {
   const int committed = GENERATE(0, 1);
   survivor.RemoveOthers(committed);
   survivor.AppendUncommittedPut();
-  CHECK(survivor.PlanWith(Strategy::kForceNewCluster).lists_again == (committed == 0));
+  CHECK(survivor.PlanWith(Strategy::kForceNewCluster).database.lists_again == (committed == 0));
   CHECK(survivor.WarningOfElection().empty() == (committed == 1));
 }
 

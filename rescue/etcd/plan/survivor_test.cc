@@ -143,12 +143,12 @@ TEST_CASE("EverySurvivorIsPlannedAndRehearsedToLeadAlone") {
 
   const auto plan = MakePlan(*data, *findings, PlanOptions{});
   REQUIRE(plan);
-  CHECK(Ids(plan->removed) == survivor.others);
-  CHECK(plan->promotes_survivor == survivor.learner);
-  CHECK(plan->appended_entries == plan->removed.size() + (survivor.learner ? 1 : 0));
-  CHECK(plan->commit_after == findings->LastIndex() + plan->appended_entries);
-  CHECK(Hex16(plan->cluster_id) == survivor.cluster_id);
-  for (const auto& member : plan->removed) CHECK_FALSE(member.name.empty());
+  CHECK(Ids(plan->cluster.removed) == survivor.others);
+  CHECK(plan->cluster.promotes_survivor == survivor.learner);
+  CHECK(plan->wal.appended_entries == plan->cluster.removed.size() + (survivor.learner ? 1 : 0));
+  CHECK(plan->wal.commit_after == findings->LastIndex() + plan->wal.appended_entries);
+  CHECK(Hex16(plan->cluster.id) == survivor.cluster_id);
+  for (const auto& member : plan->cluster.removed) CHECK_FALSE(member.name.empty());
 
   const auto bytes_of = [](const Plan& plan) {
     std::uint64_t bytes = 0;
@@ -156,7 +156,7 @@ TEST_CASE("EverySurvivorIsPlannedAndRehearsedToLeadAlone") {
     return bytes;
   };
   // What only the log has is written once more from where it names a revision that was raised.
-  CHECK(bytes_of(*plan) < (plan->rewritten_from > 0 ? 256 : 32) * kKiB);
+  CHECK(bytes_of(*plan) < (plan->wal.rewritten_from > 0 ? 256 : 32) * kKiB);
   // Where revisions stay as they are, a few records of the log are all.
   PlanOptions as_they_are;
   as_they_are.bump_revision = 0;
@@ -170,7 +170,7 @@ TEST_CASE("EverySurvivorIsPlannedAndRehearsedToLeadAlone") {
   REQUIRE(rehearsed);
   CHECK(rehearsed->verdict().leads_alone);
   CHECK(rehearsed->verdict().state.voters == std::set{findings->log->metadata.node_id});
-  CHECK(rehearsed->after().CommitIndex() == plan->commit_after);
+  CHECK(rehearsed->after().CommitIndex() == plan->wal.commit_after);
   CHECK(Verify(rehearsed->after()));
   // Planning again on the result finds nothing to do.
   const auto again = MakePlanOn(*data, plan->edits, PlanOptions{});
@@ -189,7 +189,7 @@ TEST_CASE("KeepsEntriesThatLiveOnlyInTheLog") {
   PlanOptions options;
   options.bump_revision = 0;
   const auto plan = MakePlan(*data, findings, options).value();
-  CHECK(plan.tail_entries == findings.tail.entries);
+  CHECK(plan.wal.tail_entries == findings.tail.entries);
   const auto rehearsed = Rehearse(*data, findings, plan).value();
   for (const auto& entry : findings.log->entries) {
     const auto* kept = rehearsed.after().log->Find(entry.index);
@@ -259,7 +259,7 @@ TEST_CASE("ContinuesALogWithATornLastRecord") {
   REQUIRE(with_torn.log->end.kind == raftlog::LogEndKind::kTorn);
   const auto plan = MakePlan(*data, with_torn, PlanOptions{});
   REQUIRE(plan);
-  CHECK(plan->cut_bytes > 0);
+  CHECK(plan->wal.cut_bytes > 0);
   CHECK_FALSE(plan->warnings.empty());
 }
 

@@ -19,7 +19,7 @@ struct CarryOptions {
   std::uint64_t first_term = 0;
   bool without_alarms = false;              // requests that set an alarm lose their content
   bool without_v2 = false;                  // and so do requests of the v2 API
-  std::map<std::uint64_t, Bytes> replaced;  // Plan::replaced_entries
+  std::map<std::uint64_t, Bytes> replaced;  // WalChange::replaced_entries
   Renumbering renumbering;                  // of revisions that the requests name
   // The member ID that stays, when it stays: what it published about itself is kept.
   std::optional<std::uint64_t> self;

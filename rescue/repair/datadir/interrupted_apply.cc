@@ -93,11 +93,11 @@ Result<etcd::Plan> PlanNames(const FileView& data, const edit::EditList& names) 
   plan.strategy = etcd::Strategy::kRestore;
   plan.edits = names;
   plan.fingerprint = edit::Fingerprint(names);
-  plan.survivor = verdict.state.store.members.at(verdict.self);
-  plan.former_member_id = verdict.self;
-  plan.cluster_id = plan.former_cluster_id = findings.log->metadata.cluster_id;
-  plan.commit_before = plan.commit_after = findings.CommitIndex();
-  plan.revision_before = plan.revision_after = findings.backend->latest.main;
+  plan.cluster.survivor = verdict.state.store.members.at(verdict.self);
+  plan.cluster.former_member_id = verdict.self;
+  plan.cluster.id = plan.cluster.former_id = findings.log->metadata.cluster_id;
+  plan.wal.commit_before = plan.wal.commit_after = findings.CommitIndex();
+  plan.database.revision_before = plan.database.revision_after = findings.backend->latest.main;
   plan.kept.emplace_back(
       "all data: the interrupted restore wrote everything, and only some file renames remain");
   plan.warnings.emplace_back("this plan only finishes the interrupted restore");

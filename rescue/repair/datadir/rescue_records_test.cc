@@ -36,10 +36,11 @@ TEST_CASE("ARescueAddsNoWriteWhateverItsBumpAndShowsWhereItForked") {
   REQUIRE(session::Run(request, silent, outcome));
 
   const Target target = live::OpenDirectory(survivor.data(), {}).value();
-  const std::vector<etcd::RevisionBump> bumps = {{before.revision, outcome.plan->revision_after}};
+  const std::vector<etcd::RevisionBump> bumps = {
+      {before.revision, outcome.plan->database.revision_after}};
   CHECK(CanUndoRescue(target));
   CHECK(ReadRescueRecords(target).bumps == bumps);
-  CHECK(ReadRescueRecords(target).removed.size() == outcome.plan->removed.size());
+  CHECK(ReadRescueRecords(target).removed.size() == outcome.plan->cluster.removed.size());
   for (const bool with_records : {true, false}) {
     const etcd::Copy after = DescribeDirectory(survivor.data(), with_records);
     CHECK(after.bumps == bumps);

@@ -28,9 +28,10 @@ std::string NameIn(const etcd::BootState& state, std::uint64_t self) {
 }
 
 std::string SurvivorOf(const Outcome& outcome) {
-  if (outcome.plan && !outcome.plan->survivor.name.empty()) {
-    return causes::HasOwnName(outcome.plan->survivor) ? causes::NameOf(outcome.plan->survivor)
-                                                      : "etcd";
+  if (outcome.plan && !outcome.plan->cluster.survivor.name.empty()) {
+    return causes::HasOwnName(outcome.plan->cluster.survivor)
+               ? causes::NameOf(outcome.plan->cluster.survivor)
+               : "etcd";
   }
   if (outcome.verdict) return NameIn(outcome.verdict->state, outcome.verdict->self);
   if (outcome.findings && outcome.findings->log) {
@@ -56,14 +57,14 @@ void SayPreparation(const Outcome& outcome, Lines& lines) {
 }
 
 void SayRefusal(const Outcome& outcome, Lines& lines) {
-  if (const auto& compaction = outcome.plan->compaction) {
+  if (const auto& compaction = outcome.plan->database.compaction) {
     lines.push_back({"database", DescribeCompaction(*compaction)});
     // After an apply, this is one of the numbered steps.
     if (!outcome.applied) SaySteps("WARNING", QuotaStep(outcome), lines);
   }
   if (!IsFull(outcome)) return;
   lines.push_back(
-      {"WARNING", outcome.plan->refuses_writes
+      {"WARNING", outcome.plan->database.refuses_writes
                       ? "etcd will refuse every write until space is freed (alarm NOSPACE)"
                       : "the database is full: etcd will refuse writes until space is freed"});
 }
@@ -73,9 +74,9 @@ void SayWhoUndoesIt(const Outcome& outcome, Lines& lines) {
   node::Node host = outcome.host;
   if (host.kind->procedures.undone_by.empty()) return;
   // An emptied volume has no member list.
-  node::TakePeerUrls(host, outcome.plan->survivor.peer_urls);
+  node::TakePeerUrls(host, outcome.plan->cluster.survivor.peer_urls);
   lines.push_back({"caution", std::string(host.kind->procedures.undone_by)});
-  const node::NodeCommand hold_back = procedures::HoldBack(host, outcome.plan->removed);
+  const node::NodeCommand hold_back = procedures::HoldBack(host, outcome.plan->cluster.removed);
   if (hold_back.empty()) return;
   lines.push_back({"first", hold_back.shell, true});
   for (const StepLine& line : Render(hold_back.lookups)) lines.push_back(StepAnswer("", line.text));
@@ -200,7 +201,7 @@ void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& nex
     return;
   }
   lines.push_back({"", fmt::format("{} can be {} as a single-member cluster{}.", survivor,
-                                   plan.compaction ? "compacted and run" : "recovered",
+                                   plan.database.compaction ? "compacted and run" : "recovered",
                                    plan.loss.none() ? "" : ", but some data is lost")});
   const etcd::WayOut* const merge = FindBetterMerge(outcome);
   if (merge != nullptr)
@@ -243,7 +244,7 @@ void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& nex
 // More than half of the former members serve without this one, as long as it does not tell them
 // that they were removed.
 void SayOthers(const Outcome& outcome, Lines& lines) {
-  if (outcome.ended_at == 0 || outcome.plan->removed.size() < 2) return;
+  if (outcome.ended_at == 0 || outcome.plan->cluster.removed.size() < 2) return;
   const std::string when =
       outcome.leads == true ? fmt::format("between {} and {}", FormatTime(outcome.ended_at, "%T"),
                                           FormatTime(outcome.started_at, "%T UTC"))
@@ -251,9 +252,10 @@ void SayOthers(const Outcome& outcome, Lines& lines) {
   lines.push_back(
       {"note",
        fmt::format(
-           "etcd was down on this node {}: if {} {}", when, causes::NamesOf(outcome.plan->removed),
+           "etcd was down on this node {}: if {} {}", when,
+           causes::NamesOf(outcome.plan->cluster.removed),
            Plural(
-               outcome.plan->removed.size(),
+               outcome.plan->cluster.removed.size(),
                "was running then, the writes that it acknowledged are only on its disk",
                "were running then, the writes that they acknowledged are only on their disks"))});
 }
@@ -384,7 +386,7 @@ std::vector<AnswerLine> Answer(Command command, const Outcome& outcome, const Ne
 }
 
 std::vector<std::string> ConfirmingWords(const etcd::Plan& plan) {
-  const std::string& name = plan.survivor.name;
+  const std::string& name = plan.cluster.survivor.name;
   std::vector<std::string> words = {plan.fingerprint.substr(0, 4), plan.fingerprint.substr(0, 12)};
   const bool can_be_typed = !name.empty() && std::ranges::all_of(name, [](unsigned char c) {
     return std::isalnum(c) != 0 || c == '-' || c == '_' || c == '.';

@@ -25,10 +25,10 @@ raftlog::Member MemberAt(std::uint64_t id, std::string name, std::string url) {
 Outcome Applied() {
   Outcome outcome;
   outcome.plan.emplace();
-  outcome.plan->survivor = MemberAt(1, "m1", "http://10.0.0.1:2380");
-  outcome.plan->removed = {MemberAt(2, "m2", "http://10.0.0.2:2380"),
-                           MemberAt(3, "m3", "http://10.0.0.3:2380")};
-  outcome.plan->revision_before = outcome.plan->revision_after = 81;
+  outcome.plan->cluster.survivor = MemberAt(1, "m1", "http://10.0.0.1:2380");
+  outcome.plan->cluster.removed = {MemberAt(2, "m2", "http://10.0.0.2:2380"),
+                                   MemberAt(3, "m3", "http://10.0.0.3:2380")};
+  outcome.plan->database.revision_before = outcome.plan->database.revision_after = 81;
   outcome.applied.emplace();
   testing::EditFindings(outcome).backend.emplace().cluster_version = "3.6.0";
   return outcome;
@@ -91,7 +91,7 @@ TEST_CASE("WhatNobodyStartsAgainIsStartedWithItsCommand") {
 
 TEST_CASE("AMemberThatWasNeverStartedIsNamedByItsUrl") {
   Outcome outcome = Applied();
-  outcome.plan->removed.back().name.clear();
+  outcome.plan->cluster.removed.back().name.clear();
   const std::string steps = StepsText(outcome);
   CHECK_THAT(steps, ContainsSubstring("never start m2 again with the old data\n"));
   CHECK_THAT(steps, ContainsSubstring("bring m2 and http://10.0.0.3:2380 back"));
@@ -101,7 +101,7 @@ TEST_CASE("AMemberThatWasNeverStartedIsNamedByItsUrl") {
 TEST_CASE("ASecondRescueBringsBackWhomTheFirstOneRemoved") {
   Outcome outcome = Applied();
   outcome.missing_before =
-      std::exchange(outcome.plan->removed, {MemberAt(9, "", "http://10.0.0.22:2380")});
+      std::exchange(outcome.plan->cluster.removed, {MemberAt(9, "", "http://10.0.0.22:2380")});
   const std::string steps = StepsText(outcome);
   CHECK_THAT(steps, ContainsSubstring("bring m2 and m3 back"));
   CHECK(!steps.contains("10.0.0.22"));
@@ -109,7 +109,7 @@ TEST_CASE("ASecondRescueBringsBackWhomTheFirstOneRemoved") {
 
 TEST_CASE("OnlyWhoseBackupItIsNobodyMayKnow") {
   Outcome outcome = Applied();
-  outcome.plan->removed.clear();
+  outcome.plan->cluster.removed.clear();
   outcome.plan->strategy = etcd::Strategy::kRestore;
   CHECK(StepsText(outcome).find("rejoin") == std::string::npos);
   outcome.backup.emplace();
@@ -148,8 +148,8 @@ TEST_CASE("OfABackupTheSameIsSaidAsOfASurvivor") {
 TEST_CASE("ANewMachineGetsTheStepsOfTheNodeThatTheBackupComesFrom") {
   const auto first_step = [](std::string_view kind, const char* origin) {
     Outcome outcome = Applied();
-    outcome.plan->removed.clear();
-    outcome.plan->former_cluster_id = 0;
+    outcome.plan->cluster.removed.clear();
+    outcome.plan->cluster.former_id = 0;
     outcome.backup.emplace();
     outcome.new_machine = true;
     outcome.host = node::testing::UsualNode(kind);
@@ -175,7 +175,7 @@ TEST_CASE("WhatFormerMembersMayHaveAcknowledgedIsSaid") {
   outcome.leads = true;
   CHECK_THAT(Said(outcome),
              ContainsSubstring("note      etcd was down on this node between 19:33:20 and "));
-  outcome.plan->removed.pop_back();  // one of two is no majority
+  outcome.plan->cluster.removed.pop_back();  // one of two is no majority
   CHECK(Said(outcome).find("acknowledged") == std::string::npos);
 }
 

@@ -34,8 +34,8 @@ Steps HowToDelete(const Outcome& outcome, const etcd::PrefixUsage& largest) {
   if (!host.kind->procedures.compacts) {
     return {heading, {.sentence = "delete the objects below " + prefix + " with kubectl"}};
   }
-  const std::string client =
-      procedures::EtcdctlOn(host, procedures::AsItListens(outcome.plan->survivor, manifest));
+  const std::string client = procedures::EtcdctlOn(
+      host, procedures::AsItListens(outcome.plan->cluster.survivor, manifest));
   const bool lacks_user = has_users && host.login.empty();
   return {
       heading,
@@ -57,8 +57,8 @@ std::string DescribeCompaction(const etcd::CompactionSummary& compaction) {
 }
 
 Steps QuotaStep(const Outcome& outcome) {
-  if (!outcome.plan || !outcome.plan->compaction) return {};
-  const etcd::CompactionSummary& compaction = *outcome.plan->compaction;
+  if (!outcome.plan || !outcome.plan->database.compaction) return {};
+  const etcd::CompactionSummary& compaction = *outcome.plan->database.compaction;
   const std::uint64_t size = compaction.size_after + compaction.wal_bytes;
   if (compaction.quota == 0 || size < compaction.quota / 100 * kNearlyFullPercent) return {};
   const std::string quota =
@@ -84,7 +84,7 @@ Steps QuotaStep(const Outcome& outcome) {
 
 Steps RemoveOldDatabaseStep(const Outcome& outcome) {
   if (!outcome.plan || !outcome.plan->compacts_database()) return {};
-  const etcd::CompactionSummary& compaction = *outcome.plan->compaction;
+  const etcd::CompactionSummary& compaction = *outcome.plan->database.compaction;
   return {
       {.sentence = fmt::format(
            "once etcd is serving requests, free {} by removing the old database: {} in the data "

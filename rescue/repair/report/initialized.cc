@@ -54,7 +54,7 @@ nlohmann::json ToJson(const Initialized& done) {
   if (done.repairs) document["repaired"] = done.is_applied;
   if (done.change->plan) document["plan"] = PlanJson(*done.change);
   if (done.is_applied) {
-    document["revision"] = done.change->plan->revision_after;
+    document["revision"] = done.change->plan->database.revision_after;
     document["journal"] = done.change->journal_path;
   }
   return document;

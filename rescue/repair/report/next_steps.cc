@@ -28,12 +28,12 @@ Steps JoinWithoutLearners(const node::Node& host, const Member& survivor,
 Steps BringBackLost(const Outcome& outcome, const Member& survivor,
                     const std::vector<Member>& lost) {
   std::vector<Member> all = lost;
-  all.push_back(outcome.plan->survivor);
+  all.push_back(outcome.plan->cluster.survivor);
   node::Node host = outcome.host;
   host.replicas = procedures::CountReplicas(all);
   const unsigned version = outcome.result() != nullptr ? outcome.result()->MinorVersion() : 0;
   const bool has_learners = version == 0 || version >= 3004;
-  Member advertised = outcome.plan->survivor;
+  Member advertised = outcome.plan->cluster.survivor;
   // The data has the client URLs of the machine that the member ran on before.
   if (!outcome.options.peer_urls.empty()) advertised.client_urls.clear();
   if (outcome.node && outcome.node->layout.etcd) {
@@ -104,7 +104,7 @@ Steps RescueOtherEtcd(const Outcome& outcome) {
   if (others.empty() || !outcome.others.empty()) return {};
   const bool is_configured =
       outcome.node && (outcome.node->layout.etcd || outcome.node->layout.pod);
-  if (outcome.backup && outcome.plan->former_cluster_id == 0 && !outcome.disk && !is_configured) {
+  if (outcome.backup && outcome.plan->cluster.former_id == 0 && !outcome.disk && !is_configured) {
     return {{.sentence = fmt::format("set etcd's --data-dir to the restored directory: no etcd of "
                                      "this node reads it yet, but {}",
                                      fmt::join(others, ", "))}};
@@ -135,8 +135,9 @@ std::string SnapshotAdvice(const node::Node& host) {
 }
 
 bool IsFull(const Outcome& outcome) {
-  if (outcome.plan->compaction) return false;  // QuotaStep covers a compaction that is not enough.
-  if (outcome.plan->refuses_writes) return true;
+  if (outcome.plan->database.compaction)
+    return false;  // QuotaStep covers a compaction that is not enough.
+  if (outcome.plan->database.refuses_writes) return true;
   const etcd::Findings* const found = outcome.result();
   if (found == nullptr || !found->backend) return false;
   const etcd::Backend& backend = *found->backend;
@@ -195,9 +196,11 @@ std::string FetchCommand(const Outcome& outcome) {
 std::vector<Steps> NextSteps(const Outcome& outcome) {
   const etcd::Plan& plan = *outcome.plan;
   std::vector<Member> before = outcome.missing_before;
-  std::erase_if(before,
-                [&](const Member& member) { return procedures::IsSame(member, plan.survivor); });
-  std::vector<Member> lost = raftlog::SortedByName(procedures::ToBringBack(plan.removed, before));
+  std::erase_if(before, [&](const Member& member) {
+    return procedures::IsSame(member, plan.cluster.survivor);
+  });
+  std::vector<Member> lost =
+      raftlog::SortedByName(procedures::ToBringBack(plan.cluster.removed, before));
   // The commands are spelled out for the first member, and most of them need its name.
   std::ranges::stable_partition(lost, [](const Member& member) { return !member.name.empty(); });
   const node::Node& host = outcome.host;
@@ -210,7 +213,8 @@ std::vector<Steps> NextSteps(const Outcome& outcome) {
   };
   add(RescueOtherEtcd(outcome));
   const auto& manifest = outcome.node ? outcome.node->layout.etcd : std::nullopt;
-  const Member survivor = procedures::AsItListens(plan.survivor, manifest ? &*manifest : nullptr);
+  const Member survivor =
+      procedures::AsItListens(plan.cluster.survivor, manifest ? &*manifest : nullptr);
   if (manifest && manifest->force_new_cluster) {
     const auto where = manifest->where.find("force-new-cluster");
     say(fmt::format("remove {}: otherwise etcd removes all other members each time it starts",
@@ -225,7 +229,7 @@ std::vector<Steps> NextSteps(const Outcome& outcome) {
   std::erase_if(started, [](const auto& member) { return member.name.empty(); });
   const bool was_alone = lost.empty() && HadOnlyOneMember(outcome);
   const bool has_old_data =
-      !started.empty() || (plan.former_cluster_id != plan.cluster_id && !was_alone);
+      !started.empty() || (plan.cluster.former_id != plan.cluster.id && !was_alone);
   const std::string keep_off =
       fmt::format("never start {} again with the old data", causes::NamesOf(started, " or "));
   // Removed members that wait for their keys would get them too, and could form a second cluster.
@@ -235,11 +239,12 @@ std::vector<Steps> NextSteps(const Outcome& outcome) {
   }
   const std::size_t start_step = steps.size();
   if (outcome.leads != true) {
-    const bool is_first_start = outcome.new_machine && plan.former_cluster_id == 0;
-    add(is_elsewhere     ? procedures::StartNodeStep(host, outcome.supervision.starts_at_boot,
-                                                     plan.survivor.name, "the rescued disk")
-        : is_first_start ? FirstStart(outcome)
-                         : procedures::StartStep(host, outcome.starts_itself, plan.survivor.name));
+    const bool is_first_start = outcome.new_machine && plan.cluster.former_id == 0;
+    add(is_elsewhere ? procedures::StartNodeStep(host, outcome.supervision.starts_at_boot,
+                                                 plan.cluster.survivor.name, "the rescued disk")
+        : is_first_start
+            ? FirstStart(outcome)
+            : procedures::StartStep(host, outcome.starts_itself, plan.cluster.survivor.name));
   }
   if (!outcome.api_server.empty()) {
     // Restarting kubelet ends the back-off of etcd too, so that comes before waiting for etcd.
@@ -250,7 +255,7 @@ std::vector<Steps> NextSteps(const Outcome& outcome) {
   // added and cannot join has none.
   const etcd::Findings* const found = outcome.result();
   const bool is_known = found != nullptr && found->backend.has_value();
-  if (is_known && !found->DowngradeTarget().empty() && !plan.ends_downgrade) {
+  if (is_known && !found->DowngradeTarget().empty() && !plan.cluster.ends_downgrade) {
     const bool runs_target =
         etcd::MinorOf(outcome.server_version) == etcd::MinorOf(found->DowngradeTarget());
     say(fmt::format(
@@ -262,13 +267,13 @@ std::vector<Steps> NextSteps(const Outcome& outcome) {
   if (IsFull(outcome)) {
     // A raised revision is compacted by etcd itself when it starts.
     add(FreeSpaceStep(host, survivor, is_known ? *found->backend : etcd::Backend(),
-                      plan.lists_again ? 0 : plan.revision_after));
+                      plan.database.lists_again ? 0 : plan.database.revision_after));
   }
   if (has_old_data && !unlocks_all) say(keep_off);
   // A cluster of one has nobody to wait for. Whose a backup was, nobody may know.
   const bool has_others = !lost.empty() || (outcome.backup && !was_alone);
   add(has_others ? BringBackLost(outcome, survivor, lost) : procedures::ResumeStep(host));
-  if (plan.misleads_clients) {
+  if (plan.database.misleads_clients) {
     say(fmt::format("restart {}, because their caches may be out of date",
                     IsOfKubernetes(outcome) ? "the API servers, controllers and kubelets"
                                             : "all programs that watch etcd"));

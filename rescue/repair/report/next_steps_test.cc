@@ -24,8 +24,8 @@ Outcome RescuedDisk(const node::NodeKind& kind) {
   outcome.host = node::testing::UsualNode(kind.name);
   outcome.disk.emplace();
   outcome.plan.emplace();
-  outcome.plan->survivor = member(1);
-  outcome.plan->removed = {member(2), member(3)};
+  outcome.plan->cluster.survivor = member(1);
+  outcome.plan->cluster.removed = {member(2), member(3)};
   return outcome;
 }
 
@@ -77,7 +77,7 @@ TEST_CASE("AMountedStateDiskNeedsRecoverAndARunningNodeDoesNot") {
 
 TEST_CASE("CommandsOnAConstellationNodeComeWithAWayToLogIn") {
   Outcome outcome = RescuedDisk(node::KindOf("constellation"));
-  outcome.plan->refuses_writes = true;
+  outcome.plan->database.refuses_writes = true;
   const std::string step = TextOf(NextSteps(outcome).at(2));
   CHECK(step.find("emergency SSH") < step.find("on cp-1: etcdctl"));
 }

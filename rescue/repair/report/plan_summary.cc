@@ -40,21 +40,24 @@ void AddChanges(const Outcome& outcome, Lines& lines) {
   std::uint64_t bytes = 0;
   for (const auto& edit : plan.edits) bytes += edit::BytesWritten(edit);
   const std::string removes =
-      plan.removed.empty() ? ""
-                           : fmt::format("removes {}; ", causes::NamesOf(plan.removed, " and "));
+      plan.cluster.removed.empty()
+          ? ""
+          : fmt::format("removes {}; ", causes::NamesOf(plan.cluster.removed, " and "));
   // An etcd that is restarted at once writes to the data, which rules out an undo.
   std::string text = fmt::format("{}writes {}{}", removes, FormatSize(bytes),
                                  outcome.running.empty() ? ", which undo can roll back" : "");
-  if (plan.lists_again && plan.revision_after > plan.revision_before) {
-    const bool replays_writes = plan.tail_entries > 0 || plan.strategy == etcd::Strategy::kRebuild;
+  if (plan.database.lists_again && plan.database.revision_after > plan.database.revision_before) {
+    const bool replays_writes =
+        plan.wal.tail_entries > 0 || plan.strategy == etcd::Strategy::kRebuild;
     text += fmt::format("; bumps the revision to {}{} and compacts history, so that clients resync",
-                        plan.revision_after, replays_writes ? " or more" : "");
+                        plan.database.revision_after, replays_writes ? " or more" : "");
   } else if (const std::uint64_t bump = outcome.options.bump();
-             bump > 0 && (outcome.backup || plan.revision_after > plan.revision_before)) {
-    text += fmt::format(
-        "; bumps the revision by {} {}", bump,
-        plan.lists_again ? "and compacts history, so that clients resync" : "without compacting");
-  } else if (plan.compaction) {
+             bump > 0 &&
+             (outcome.backup || plan.database.revision_after > plan.database.revision_before)) {
+    text += fmt::format("; bumps the revision by {} {}", bump,
+                        plan.database.lists_again ? "and compacts history, so that clients resync"
+                                                  : "without compacting");
+  } else if (plan.database.compaction) {
     text += "; compacts history, so earlier revisions can no longer be read";
   }
   lines.push_back({"changes", std::move(text)});

@@ -11,12 +11,12 @@ namespace {
 Outcome Planned() {
   Outcome outcome;
   etcd::Plan& plan = outcome.plan.emplace();
-  plan.removed = {{2, "cp-1", {}, {}}, {3, "cp-2", {}, {}}};
+  plan.cluster.removed = {{2, "cp-1", {}, {}}, {3, "cp-2", {}, {}}};
   plan.lost = {"nothing that reached this disk"};
   plan.at_risk = "writes that reached only cp-1 and cp-2";
-  plan.lists_again = true;
-  plan.revision_before = 81;
-  plan.revision_after = 1081;
+  plan.database.lists_again = true;
+  plan.database.revision_before = 81;
+  plan.database.revision_after = 1081;
   testing::EditFindings(outcome).backend.emplace().cluster_version = "3.5.0";
   testing::EditFindings(outcome).last_written = 1'766'000'000;
   outcome.verdict.emplace();
@@ -52,9 +52,9 @@ TEST_CASE("ALeaseRenewalIsPreferredToFileTimes") {
 
 TEST_CASE("ACompactionWithoutABumpWarnsThatHistoryIsLost") {
   Outcome outcome = Planned();
-  outcome.plan->revision_after = outcome.plan->revision_before;
+  outcome.plan->database.revision_after = outcome.plan->database.revision_before;
   CHECK_FALSE(Screen(outcome).contains("compacts history"));
-  outcome.plan->compaction.emplace();
+  outcome.plan->database.compaction.emplace();
   CHECK(PlanSummary(outcome).back().text.text().contains(
       "compacts history, so earlier revisions can no longer be read"));
 }

@@ -195,15 +195,15 @@ void DescribePlan(const Outcome& outcome, std::vector<AnswerLine>& lines) {
     return;
   }
   Row(lines, "plan", "{} {}", etcd::Name(plan.strategy), plan.fingerprint.substr(0, 12));
-  if (plan.cluster_id != plan.former_cluster_id) {
-    Row(lines, "cluster", "{} becomes {}", Hex16(plan.former_cluster_id), Hex16(plan.cluster_id));
-    Row(lines, "member", "{} becomes {} (token {})", Hex16(plan.former_member_id),
-        Hex16(plan.survivor.id), plan.token);
+  if (plan.cluster.id != plan.cluster.former_id) {
+    Row(lines, "cluster", "{} becomes {}", Hex16(plan.cluster.former_id), Hex16(plan.cluster.id));
+    Row(lines, "member", "{} becomes {} (token {})", Hex16(plan.cluster.former_member_id),
+        Hex16(plan.cluster.survivor.id), plan.cluster.token);
   }
-  for (const auto& member : raftlog::SortedByName(plan.removed)) {
+  for (const auto& member : raftlog::SortedByName(plan.cluster.removed)) {
     Row(lines, "remove", "member {} {}", Hex16(member.id), Printable(member.name, 40));
   }
-  if (plan.promotes_survivor)
+  if (plan.cluster.promotes_survivor)
     Row(lines, "promote", "the survivor was a learner and becomes a voting member");
   for (const auto& edit : plan.edits) Row(lines, "edit", "{}", edit::Describe(edit));
   List(lines, "kept", plan.kept);
@@ -228,7 +228,7 @@ void DescribeResult(const Outcome& outcome, std::vector<AnswerLine>& lines) {
         Hex16(outcome.verdict->self),
         about_plan && !outcome.plan->nothing_to_do() ? " after this plan" : "");
   }
-  if (outcome.plan && outcome.plan->refuses_writes) {
+  if (outcome.plan && outcome.plan->database.refuses_writes) {
     Row(lines, "WARNING",
         "etcd will refuse every write until space is freed: alarm NOSPACE is set");
   }

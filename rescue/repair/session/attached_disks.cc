@@ -244,7 +244,7 @@ Status AttachedDisks::Weigh(Planned& planned) {
   Status judged;
   if (!copies_.own.empty() && planned.backup && !planned.plan->nothing_to_do()) {
     // With its own WAL on top of the backup, the member keeps its position.
-    const bool keeps_wal = planned.plan->carried_entries > 0;
+    const bool keeps_wal = planned.plan->wal.carried_entries > 0;
     judged = Judge(keeps_wal ? std::nullopt : planned.backup);
   }
   AddLossesTo(*planned.plan);

@@ -32,8 +32,8 @@ std::optional<LaterDate> FindLaterDate(const datadir::Target& target, std::int64
 void WarnAboutClock(const datadir::Target& target, std::int64_t backup_time, etcd::Plan& plan) {
   const std::int64_t now = std::time(nullptr);
   const auto later = FindLaterDate(target, backup_time, now);
-  if (!later || !plan.lists_again) return;
-  plan.misleads_clients = true;
+  if (!later || !plan.database.lists_again) return;
+  plan.database.misleads_clients = true;
   plan.AddLastingWarning(fmt::format(
       "the clock says {}, but {} is from {}, so it is unknown whether the new revision is above "
       "those that clients have seen: set the clock before the rescue, or restart all clients after "

@@ -19,10 +19,10 @@ std::string HowToMakeRoom(const datadir::Target& target) {
 }  // namespace
 
 void NoteQuota(const datadir::Target& target, etcd::Plan& plan) {
-  if (!plan.compaction) return;
+  if (!plan.database.compaction) return;
   const auto quota = node::QuotaOf(target.node ? &target.node->layout : nullptr);
-  plan.compaction->quota = quota.value_or(node::kDefaultQuota);
-  plan.compaction->is_quota_known = quota.has_value();
+  plan.database.compaction->quota = quota.value_or(node::kDefaultQuota);
+  plan.database.compaction->is_quota_known = quota.has_value();
 }
 
 Status CheckRoomForCompaction(const datadir::Target& target, const etcd::Plan& plan) {
@@ -37,8 +37,8 @@ Status CheckRoomForCompaction(const datadir::Target& target, const etcd::Plan& p
     return Fail(ErrorKind::kRefused, "no-space",
                 fmt::format("not enough free space to compact the database from {} to {}: {} "
                             "needed, {} free, {} missing; nothing was changed",
-                            FormatSize(plan.compaction->size_before),
-                            FormatSize(plan.compaction->size_after), FormatSize(needed),
+                            FormatSize(plan.database.compaction->size_before),
+                            FormatSize(plan.database.compaction->size_after), FormatSize(needed),
                             FormatSize(free), FormatSize(needed - free)),
                 HowToMakeRoom(target));
   }

@@ -58,7 +58,8 @@ TEST_CASE("AnAddressThatTheMemberListHasForgottenIsReadFromTheLog") {
   Observer silent;
   Outcome planned;
   REQUIRE(Run(request, silent, planned));
-  CHECK(planned.plan->survivor.peer_urls == std::vector<std::string>{"http://10.1.1.1:2380"});
+  CHECK(planned.plan->cluster.survivor.peer_urls ==
+        std::vector<std::string>{"http://10.1.1.1:2380"});
   CHECK(fmt::format("{}", fmt::join(planned.plan->warnings, "\n"))
             .contains("as recorded in the WAL"));
 }
@@ -285,7 +286,7 @@ TEST_CASE("AnAlarmForSpaceIsPartOfTheVerdictAndTheWayOutIsExact") {
   testing::damage::SetAlarm(1, true)(*unpacked.Files());
   const auto applied = RunOn(unpacked, kApply);
   REQUIRE(applied);
-  CHECK(applied->plan->refuses_writes);
+  CHECK(applied->plan->database.refuses_writes);
   const std::string said =
       fmt::format("{}", fmt::join(ToText(report::Answer(kApply, *applied)), "\n"));
   CHECK(said.find("\nWARNING ") != std::string::npos);

@@ -269,7 +269,8 @@ Result<std::string> FromElsewhere::Plan(const Context& context, Place& place, Pl
                                              datadir::EtcdForRestore(target)));
     if (member_base_) backup::ExplainMemberBase(*member_base_, restore_);
     restore_.plan.edits.insert(restore_.plan.edits.begin(), first.begin(), first.end());
-    if (restore_.plan.compaction) member.live_records = restore_.plan.compaction->live;
+    if (restore_.plan.database.compaction)
+      member.live_records = restore_.plan.database.compaction->live;
     restore_.plan.fingerprint = edit::Fingerprint(restore_.plan.edits);
     return {};
   };
@@ -284,7 +285,7 @@ Result<std::string> FromElsewhere::Plan(const Context& context, Place& place, Pl
   RETURN_IF_ERROR(made);
   // What was confirmed was done already: nothing else gives a member these IDs.
   const bool is_done = !change.confirmed_plan.empty() && findings && findings->log &&
-                       findings->log->metadata.cluster_id == restore_.plan.cluster_id;
+                       findings->log->metadata.cluster_id == restore_.plan.cluster.id;
   if (!change.confirmed_plan.empty() && !is_done &&
       restore_.options.bump() != change.options.bump()) {
     RETURN_IF_ERROR(RewindToApproval(*bump_basis_, [&]() -> Result<bool> {
@@ -335,7 +336,7 @@ Result<std::string> FromElsewhere::Plan(const Context& context, Place& place, Pl
   etcd::PlanOptions& said = result.options = context.request.change.options;
   said.bump_revision = restore_.options.bump_revision;
   said.mark_compacted = restore_.options.mark_compacted;
-  said.token = plan.token;
+  said.token = plan.cluster.token;
   RETURN_IF_ERROR(CheckConfirmed(context.request.change, plan));
   result.plan = plan;
   return PlanText();
@@ -344,8 +345,9 @@ Result<std::string> FromElsewhere::Plan(const Context& context, Place& place, Pl
 // A backup of this member's cluster says who else was in it; before etcd 3.5 without their names.
 std::vector<raftlog::Member> OthersIn(const etcd::Findings& restored, const etcd::Plan& plan) {
   auto others = restored.backend ? restored.backend->members : std::vector<raftlog::Member>();
-  const std::size_t self = std::erase_if(
-      others, [&](const auto& member) { return procedures::IsSame(member, plan.survivor); });
+  const std::size_t self = std::erase_if(others, [&](const auto& member) {
+    return procedures::IsSame(member, plan.cluster.survivor);
+  });
   const bool known = self == 1 && !compat::Contains(others, "", &raftlog::Member::name);
   return known ? others : std::vector<raftlog::Member>();
 }
@@ -355,7 +357,8 @@ void FromElsewhere::TakeRestored(const datadir::Target& target, const etcd::Find
   result.restored = restored;
   result.restored->node = restore_.node;
   backup::ExplainRestored(*result.restored, restore_, *result.plan);
-  if (result.plan->removed.empty()) result.plan->removed = OthersIn(restored, *result.plan);
+  if (result.plan->cluster.removed.empty())
+    result.plan->cluster.removed = OthersIn(restored, *result.plan);
   result.origin = OriginOf(node);
   if (const std::string other = report::OtherOrigin(result.origin, *target.places.host.kind);
       !other.empty()) {
@@ -378,8 +381,8 @@ Result<std::string> FromElsewhere::Rehearse(const Context& context, const Place&
   std::ranges::copy(verified.notes, std::back_inserter(result.plan->warnings));
   if (!restore_.carries_log) {
     etcd::Plan& plan = *result.plan;
-    plan.revision_after = verified.revision + restore_.options.bump();
-    if (plan.compaction) plan.compaction->revision = plan.revision_after;
+    plan.database.revision_after = verified.revision + restore_.options.bump();
+    if (plan.database.compaction) plan.database.compaction->revision = plan.database.revision_after;
   }
   TakeRestored(target, verified.restored, verified.node, result);
   return fmt::format(
@@ -407,9 +410,9 @@ Result<std::string> FromElsewhere::Apply(const Context& context, const Place& pl
   etcd::Plan& plan = *result.plan;
   plan.state = built.promised;
   result.backup->revision = plan.state.revision;
-  plan.revision_after = plan.state.revision + restore_.options.bump();
+  plan.database.revision_after = plan.state.revision + restore_.options.bump();
   if (built.compaction) {
-    plan.compaction = built.compaction;
+    plan.database.compaction = built.compaction;
     NoteQuota(target, plan);
   }
   std::ranges::copy(built.notes, std::back_inserter(plan.warnings));

@@ -127,7 +127,7 @@ TEST_CASE("AfterAGapTheLossCountsTheEntriesSinceTheBase") {
   if (!planned) FAIL(planned.error().message);
   const etcd::Plan& plan = *copies.outcome.plan;
   INFO(plan.lost.front());
-  CHECK(plan.carried_entries == 0);
+  CHECK(plan.wal.carried_entries == 0);
   CHECK(plan.loss.has_upper_bound());
   CHECK(plan.loss.writes == copies.newest() - copies.applied());
   CHECK(plan.lost.front().text().starts_with(fmt::format("up to {} writes", plan.loss.writes)));
@@ -143,7 +143,7 @@ TEST_CASE("ABaseFromAnotherClusterLosesEverything") {
   const Unpacked stranger("3530-learner");
   copies.request.change.backup.from = stranger.backend();
   REQUIRE(copies.Do(Command::kPlan));
-  CHECK(copies.outcome.plan->carried_entries == 0);
+  CHECK(copies.outcome.plan->wal.carried_entries == 0);
   CHECK(copies.outcome.plan->loss.unknown);
   CHECK(copies.outcome.plan->lost.back().text().starts_with("all data of this member"));
 }

@@ -29,10 +29,10 @@ std::string PlanText(const etcd::Plan& plan) {
   if (plan.nothing_to_do()) return "nothing to do: the survivor is already the only member";
   std::uint64_t bytes = 0;
   for (const auto& edit : plan.edits) bytes += edit::BytesWritten(edit);
-  return fmt::format("{}: members removed: {}, edits: {} ({}); loses {}{}",
-                     etcd::Name(plan.strategy), plan.removed.size(), plan.edits.size(),
-                     FormatSize(bytes), etcd::Describe(plan.loss),
-                     plan.compaction ? "; " + report::DescribeCompaction(*plan.compaction) : "");
+  return fmt::format(
+      "{}: members removed: {}, edits: {} ({}); loses {}{}", etcd::Name(plan.strategy),
+      plan.cluster.removed.size(), plan.edits.size(), FormatSize(bytes), etcd::Describe(plan.loss),
+      plan.database.compaction ? "; " + report::DescribeCompaction(*plan.database.compaction) : "");
 }
 
 // The options, completed by what the node's own files say.
@@ -137,10 +137,11 @@ void Follow(const etcd::Advice& advice, etcd::PlanOptions& options) {
 
 // What was agreed to, whatever its bytes.
 std::string MeaningOf(const etcd::Plan& plan) {
-  std::string text = fmt::format("{} {} {} {} {}", etcd::Name(plan.strategy), plan.cluster_id,
-                                 plan.survivor.id, plan.revision_after, etcd::Describe(plan.loss));
-  for (const auto& member : plan.removed) text += fmt::format(" {}", member.id);
-  if (plan.compaction) text += " compact";
+  std::string text = fmt::format("{} {} {} {} {}", etcd::Name(plan.strategy), plan.cluster.id,
+                                 plan.cluster.survivor.id, plan.database.revision_after,
+                                 etcd::Describe(plan.loss));
+  for (const auto& member : plan.cluster.removed) text += fmt::format(" {}", member.id);
+  if (plan.database.compaction) text += " compact";
   return ToHex(Sha256(AsBytes(text)));
 }
 
@@ -195,11 +196,11 @@ Result<std::string> FromItself::Plan(const Context& context, Place& place, Plann
   }
   etcd::Plan& plan = result.plan.emplace(*std::move(made));
   const ChangeRequest& change = context.request.change;
-  if (!change.confirmed_plan.empty() && plan.revision_after > plan.revision_before &&
-      !options_.bump_revision) {
+  if (!change.confirmed_plan.empty() &&
+      plan.database.revision_after > plan.database.revision_before && !options_.bump_revision) {
     RETURN_IF_ERROR(RewindToApproval(options_.bump_basis, [&]() -> Result<bool> {
       etcd::PlanOptions options = options_;
-      if (plan.compaction) options.live_records = plan.compaction->live;
+      if (plan.database.compaction) options.live_records = plan.database.compaction->live;
       ASSIGN_OR_RETURN(etcd::Plan earlier, etcd::MakePlan(*target.data, findings, options));
       etcd::Plan prepared = earlier;
       RETURN_IF_ERROR(PrepareForNode(target, prepared));
@@ -217,7 +218,7 @@ Result<std::string> FromItself::Plan(const Context& context, Place& place, Plann
   const std::string meaning = MeaningOf(plan);
   const bool is_shown = context.request.command != Command::kApply || context.request.confirm;
   if (place.is_etcd_running() && is_shown) plan.fingerprint = meaning;
-  said.token = plan.token;
+  said.token = plan.cluster.token;
   RETURN_IF_ERROR(CheckConfirmed(context.request.change, plan, meaning));
   return PlanText(plan);
 }
@@ -330,7 +331,7 @@ Status RemoveTombstone(const datadir::Target& target, etcd::Plan& plan) {
 Status WriteName(const datadir::Target& target, etcd::Plan& plan) {
   constexpr std::size_t kLongest = 4 * kKiB;
   const std::string path(target.places.host.kind->name_file);
-  const std::string& name = plan.survivor.name;
+  const std::string& name = plan.cluster.survivor.name;
   if (path.empty() || name.empty() || plan.edits.empty()) return {};
   const auto former = ReadWhole(*target.data, path, kLongest);
   if (!former && !IsNotFound(former.error())) return Fail(former.error());
@@ -362,7 +363,7 @@ Status CheckConfirmed(const ChangeRequest& change, const etcd::Plan& plan,
     if (confirmed.size() < kShown) continue;
     if (plan.fingerprint.starts_with(confirmed) || meaning.starts_with(confirmed)) return {};
   }
-  if (plan.token.empty() || !change.options.token_is_random) return IsStale("confirmed");
+  if (plan.cluster.token.empty() || !change.options.token_is_random) return IsStale("confirmed");
   return Fail(ErrorKind::kRefused, "plan-stale",
               "the approved plan used a random cluster token, but you did not pass that token",
               Offer("[pass the plan's `token` field with <--initial-cluster-token>]"));

@@ -26,7 +26,7 @@ void DropOwnCluster(const datadir::Target& target, const etcd::Plan* plan, repor
   const bool is_on_disk = target.volume != nullptr;
   const auto files = is_on_disk ? VolumeFiles(*target.volume) : MachineFiles();
   const std::uint64_t own =
-      plan != nullptr ? plan->former_cluster_id : ReadClusterId(*target.data, "");
+      plan != nullptr ? plan->cluster.former_id : ReadClusterId(*target.data, "");
   std::erase_if(others, [&](const std::string& other) {
     return own != 0 && ReadClusterId(*files, other.substr(is_on_disk ? 0 : 1)) == own;
   });
@@ -49,7 +49,7 @@ report::Site Place::Describe(const etcd::Plan* plan) const {
   site.log_path = target_.places.log_path;
   site.host = target_.places.host;
   // An emptied volume had no member list.
-  if (plan != nullptr) node::TakePeerUrls(site.host, plan->survivor.peer_urls);
+  if (plan != nullptr) node::TakePeerUrls(site.host, plan->cluster.survivor.peer_urls);
   site.node = target_.node;
   site.supervision = target_.supervision();
   site.other_directories = target_.other_directories;

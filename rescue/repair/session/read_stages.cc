@@ -101,7 +101,7 @@ Result<Rehearsed> Rehearse(const Instance& instance, Planned planned) {
     if (RestoresBackup(context.request)) {
       // The backup's revision and members may be known only now.
       RETURN_IF_ERROR(gate.Check(context.request, instance.target(), result));
-      gate.AddMembersOfBackup(result.plan->removed);
+      gate.AddMembersOfBackup(result.plan->cluster.removed);
     }
     if (gate.apply_refusal()) result.apply_refusal = gate.apply_refusal();
     AddMemberWarnings(context.request, gate.permit(), result);

@@ -30,7 +30,7 @@ struct BackupOptions {
   // Another member's data directory that the caller has open, such as one on an unlocked disk (see
   // Request::look). If it is set, that member's database is the backup, and `from` is only its name
   // in messages; `from` must not be empty. The directory is only read, and must outlive the run.
-  // Plan::carried_entries and Plan::loss tell whether the member's own WAL continues that database.
+  // The plan shows whether the member's own WAL continues that database.
   const datadir::Target* open_member = nullptr;
 
   bool restores() const { return !from.empty() && !merge; }

@@ -25,14 +25,15 @@ std::string UnfinishedMigration(const datadir::Target& target, const etcd::Findi
 // start over with a full snapshot. Returns "" if the options leave no such risk.
 Prose WarnAboutSnapshotter(const Planned& planned) {
   const etcd::Plan& plan = *planned.plan;
-  if (plan.nothing_to_do() || plan.lists_again) return {};
+  if (plan.nothing_to_do() || plan.database.lists_again) return {};
   if (planned.options.bump() > 0) {
     return Offer(
         "the revision is bumped without a compaction, so watchers do not resync, and later delta "
         "snapshots cannot be restored: take a full snapshot once etcd runs[, or use "
         "<--mark-compacted>]");
   }
-  if (planned.backup || planned.options.bump_revision != 0U || !plan.misleads_clients) return {};
+  if (planned.backup || planned.options.bump_revision != 0U || !plan.database.misleads_clients)
+    return {};
   return "without a revision bump, this member may reuse revisions that are already backed up, and "
          "later delta snapshots would mix two histories: take a full snapshot once etcd runs";
 }
@@ -40,7 +41,7 @@ Prose WarnAboutSnapshotter(const Planned& planned) {
 // Gardener's sidecar saves the leader's writes, which a member that lags may lack.
 Prose SuggestComparingWithStore(const datadir::Target& target, const Planned& planned) {
   const etcd::Plan& plan = *planned.plan;
-  const bool may_lag = !plan.removed.empty() || !plan.loss.none();
+  const bool may_lag = !plan.cluster.removed.empty() || !plan.loss.none();
   if (target.places.host.kind->name != "gardener" || planned.backup || !may_lag) return {};
   return Offer("Gardener's backups may be newer than this member, so compare them first[: {}]",
                AsCommand(RescueCommand("backups", target.argument, {{"--from", "STORE"}}).text()));
@@ -61,7 +62,7 @@ void AddNodeWarnings(const datadir::Target& target, Planned& planned) {
   }
   planned.lasting_warnings.clear();
   for (const std::string& warning :
-       observe::CertificateAddressWarnings(target, plan.survivor.peer_urls)) {
+       observe::CertificateAddressWarnings(target, plan.cluster.survivor.peer_urls)) {
     plan.warnings.push_back(warning);
     planned.lasting_warnings.push_back(warning);
   }

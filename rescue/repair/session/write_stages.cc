@@ -33,8 +33,8 @@ Status AsFailedVerification(Status status) {
 // an etcd may have opened meanwhile.
 Status TakeBack(const Instance& instance, Error failure, Verified& result) {
   const datadir::Target& target = instance.target();
-  const bool is_in_place =
-      result.plan->strategy == etcd::Strategy::kForceNewCluster && !result.plan->compaction;
+  const bool is_in_place = result.plan->strategy == etcd::Strategy::kForceNewCluster &&
+                           !result.plan->database.compaction;
   if (IsReadError(failure) || (!is_in_place && instance.place.HasEtcdStarted()) ||
       !edit::Undo(*target.data, *target.journal.files, target.journal.directory)) {
     failure.message += "; the change was not rolled back";
@@ -51,7 +51,8 @@ bool NeedsPageCheck(const Request& request, const Applied& applied) {
   const bool is_checked =
       applied.built || (applied.findings && OnlyCommitIsNew(*applied.findings, *applied.plan));
   const bool only_appends = applied.plan->state.keys.empty();
-  return !(request.quick && only_appends) && !is_checked && applied.plan->backend_pages > 0;
+  return !(request.quick && only_appends) && !is_checked &&
+         applied.plan->database.backend_pages > 0;
 }
 
 // The next steps depend on the node as it is now, and on the users in the new data.

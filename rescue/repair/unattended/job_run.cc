@@ -44,7 +44,7 @@ std::string WhyWritesAreRefused(const Outcome& outcome) {
   const etcd::Findings* const result = outcome.result();
   const etcd::Backend* const backend =
       result != nullptr && result->backend ? &*result->backend : nullptr;
-  const auto& compaction = outcome.plan->compaction;
+  const auto& compaction = outcome.plan->database.compaction;
   if (backend != nullptr && !outcome.options.clear_alarms &&
       std::ranges::any_of(backend->alarms, [](const etcd::Alarm& alarm) {
         return alarm.type != etcd::AlarmType::kNoSpace;
@@ -89,7 +89,7 @@ std::string ResultText(const Outcome& outcome) {
   std::string text = fmt::format("{}: the survivor is already the only member",
                                  outcome.prepares_disk() ? "prepared the disk" : "nothing to do");
   if (!outcome.plan->nothing_to_do()) {
-    const std::string& name = outcome.plan->survivor.name;
+    const std::string& name = outcome.plan->cluster.survivor.name;
     text = fmt::format("rescued: {} is now a single-member cluster; undo journal {} in {}",
                        name.empty() ? "the survivor" : Printable(name, 40),
                        outcome.applied->journal_name, outcome.journal_path);

@@ -114,12 +114,12 @@ TEST_CASE("AJobSaysWhenEtcdWillRefuseWrites") {
   std::string reason;
   SECTION("not without a reason") {}
   SECTION("NOSPACE") {
-    prepared.plan->refuses_writes = true;
+    prepared.plan->database.refuses_writes = true;
     reason = R"("compact": true)";
   }
   SECTION("NOSPACE in the second etcd of a disk") {
     prepared.others.push_back(Outcome(prepared));
-    prepared.others.back().plan->refuses_writes = true;
+    prepared.others.back().plan->database.refuses_writes = true;
     reason = "NOSPACE";
   }
   SECTION("CORRUPT") {
@@ -129,10 +129,10 @@ TEST_CASE("AJobSaysWhenEtcdWillRefuseWrites") {
     SECTION("is cleared") { prepared.options.clear_alarms = true; }
   }
   SECTION("a compaction") {
-    prepared.plan->compaction.emplace().quota = kMiB;
-    SECTION("is enough") { prepared.plan->compaction->size_after = kKiB; }
+    prepared.plan->database.compaction.emplace().quota = kMiB;
+    SECTION("is enough") { prepared.plan->database.compaction->size_after = kKiB; }
     SECTION("is not enough") {
-      prepared.plan->compaction->size_after = kMiB;
+      prepared.plan->database.compaction->size_after = kMiB;
       reason = "--quota-backend-bytes";
     }
   }
