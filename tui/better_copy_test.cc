@@ -101,7 +101,7 @@ TEST_CASE("ACorruptMembersWalIsReplayedOnTheIntactDatabaseOfAnOlderOne") {
   Confirm(story);
   story.Work();
   REQUIRE(story.model.result_status);
-  CHECK(story.model.result.plan->loss.none());
+  CHECK(story.model.result.plan->facts.loss.none());
   CHECK(story.model.result.built->carried_entries >= 80);
 }
 
@@ -118,7 +118,7 @@ TEST_CASE("WhereTheWalDoesNotReachTheOlderDatabaseThatSuppliesTheLostRecords") {
   Confirm(story);
   story.Work();
   REQUIRE(story.model.result_status);
-  CHECK(story.model.result.plan->loss.none());
+  CHECK(story.model.result.plan->facts.loss.none());
 }
 
 TEST_CASE("ABetterCopyThatWasSetAsideIsGivenUpOnlyOnRequest") {

@@ -124,7 +124,8 @@ std::optional<Proposal> PlanOnBase(const Examined& newer, const Examined& base,
   if (!RunOnBase(request, request_for(base.place), observer, outcome) || outcome.apply_refusal) {
     return std::nullopt;
   }
-  if (outcome.plan->wal.carried_entries == 0 && !outcome.plan->loss.none()) return std::nullopt;
+  if (outcome.plan->wal.carried_entries == 0 && !outcome.plan->facts.loss.none())
+    return std::nullopt;
   Proposal proposal = MakeProposal(request.change, std::move(outcome));
   proposal.base = base.place;
   return proposal;
@@ -135,8 +136,8 @@ std::optional<Proposal> PlanOnBase(const Examined& newer, const Examined& base,
 bool ProposeMerge(Examined& examined, const std::string& from, const std::optional<Place>& other,
                   const RequestFor& request_for, session::Observer& observer) {
   if (!examined.proposal || examined.proposal->outcome.backup) return false;
-  const etcd::Plan& before = *examined.proposal->outcome.plan;
-  if (!before.loss.unproven || (!before.supplied.empty() && before.loss.has_upper_bound()))
+  const etcd::PlanFacts& before = examined.proposal->outcome.plan->facts;
+  if (!before.loss.unproven || (before.has_supplied() && before.loss.has_upper_bound()))
     return false;
   session::Request request = request_for(examined.place);
   request.command = session::Command::kPlan;
@@ -147,10 +148,10 @@ bool ProposeMerge(Examined& examined, const std::string& from, const std::option
   if (!(other ? RunOnBase(request, request_for(*other), observer, outcome)
               : session::Run(request, observer, outcome)))
     return false;
-  const etcd::Plan& after = *outcome.plan;
+  const etcd::PlanFacts& after = outcome.plan->facts;
   const bool is_better = after.loss.none() ||
                          (after.loss.has_upper_bound() && !before.loss.has_upper_bound()) ||
-                         (before.supplied.empty() && !after.supplied.empty());
+                         (!before.has_supplied() && after.has_supplied());
   if (!is_better) return false;
   if (outcome.summary) {
     examined.data.keys = outcome.summary->keys;
@@ -237,7 +238,7 @@ void WeighBackups(Examined& examined, const RequestFor& request_for, session::Ob
     const session::Request request = RequestToRestore(examined, way.source, request_for);
     session::Outcome outcome;
     if (!session::Run(request, observer, outcome) || outcome.apply_refusal) continue;
-    if (outcome.plan->loss.none()) {
+    if (outcome.plan->facts.loss.none()) {
       examined.data.repair_loss = 0;
       examined.data.is_beyond_repair = false;
     }

@@ -41,7 +41,7 @@ TEST_CASE("TheWizardOrdersBackupsByContentAndProposesOneThatLosesLess") {
     CHECK(examined.backups.at(0).path == "/newer.db");
     CHECK(examined.has_latest_backup);
     REQUIRE(examined.proposal);
-    CHECK(examined.proposal->outcome.plan->loss.none());
+    CHECK(examined.proposal->outcome.plan->facts.loss.none());
     return examined.proposal->change.backup.from;
   };
   fs::create_directory(root / "nodes");
@@ -56,8 +56,11 @@ TEST_CASE("TheWizardOrdersBackupsByContentAndProposesOneThatLosesLess") {
       Examine({{root / "gap", "", ""}}, request_for, silent, {backups.front()}).at(0);
   REQUIRE(merged.proposal);
   CHECK(merged.proposal->change.backup.merge);
-  CHECK(merged.proposal->outcome.plan->supplied.starts_with("every object: "));
-  CHECK(merged.proposal->outcome.plan->loss.none());
+  CHECK(etcd::DescribeFacts(merged.proposal->outcome.plan->facts)
+            .kept.at(0)
+            .text()
+            .starts_with("every object on this disk: "));
+  CHECK(merged.proposal->outcome.plan->facts.loss.none());
 }
 
 }  // namespace

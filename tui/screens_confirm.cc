@@ -16,13 +16,14 @@ void SayAll(std::string label, const std::vector<std::string>& texts, Style styl
 }
 
 std::vector<std::string> LossesOf(const session::Outcome& outcome) {
-  const etcd::Plan& plan = *outcome.plan;
+  const etcd::PlanFacts& facts = outcome.plan->facts;
+  const etcd::PlanText text = etcd::DescribeFacts(facts);
   std::vector<std::string> losses;
-  if (!plan.loss.none())
-    losses = plan.lost.empty() ? std::vector{etcd::Describe(plan.loss)} : WithoutOptions(plan.lost);
-  if (!losses.empty() && !(plan.lost_details.empty() && plan.affected_keys.names.empty())) {
+  if (!facts.loss.none()) losses = WithoutOptions(text.lost);
+  if (!losses.empty() && !(text.lost_details.empty() && facts.affected_keys.names.empty())) {
     losses.back() += " (details: F3)";
   }
+  std::ranges::move(WithoutOptions(text.left_behind), std::back_inserter(losses));
   std::ranges::move(session::DescribeWorstCases(outcome.options), std::back_inserter(losses));
   return losses;
 }
@@ -32,7 +33,6 @@ std::vector<std::string> AllLosses(const Model& model) {
   const session::Outcome& outcome = model.proposal->outcome;
   std::vector<std::string> losses = LossesBeside(model, outcome);
   std::ranges::move(LossesOf(outcome), std::back_inserter(losses));
-  std::ranges::copy(outcome.plan->left_behind, std::back_inserter(losses));
   for (const session::Outcome& other : outcome.others) {
     for (const std::string& loss : LossesOf(other)) {
       losses.push_back(
@@ -44,29 +44,33 @@ std::vector<std::string> AllLosses(const Model& model) {
 
 // The plan knows only its own disk. Every acknowledged write has reached a quorum, so none is missed
 // unless the members that were not compared are one.
-void SayRiskAfterComparison(const Model& model, Page& page) {
-  const bool loses_nothing = LossesBeside(model, model.proposal->outcome).empty();
-  if (loses_nothing) {
+void SayFacts(const Model& model, Page& page) {
+  using enum etcd::Risk::Others;
+  etcd::PlanFacts facts = model.proposal->outcome.plan->facts;
+  std::ranges::move(LossesBeside(model, model.proposal->outcome),
+                    std::back_inserter(facts.left_behind));
+  const bool was_compared = facts.risk.others != kHaveNoMore && model.assessment.cluster.size() > 1;
+  if (was_compared) {
+    facts.risk.voters = UncomparedVoters(model.examined, model.assessment);
+    facts.risk.others =
+        facts.risk.voters.size() > model.assessment.voters / 2 ? kMayHaveMore : kWereCompared;
+  }
+  const Place& place = model.chosen().place;
+  const etcd::PlanText text =
+      etcd::DescribeFacts(facts, place.is_disk() ? "on " + place.Name() : "in this data directory");
+  SayAll("Kept", WithoutOptions(text.kept), Style::kGood, page);
+  SayAll("May return", WithoutOptions(text.may_return), Style::kWarn, page);
+  if (was_compared && !facts.loses_data())
     page.Say(Labelled("Compared", "the other disks here have nothing newer", Style::kGood));
-  }
-  const auto uncompared = UncomparedVoters(model.examined, model.assessment);
-  if (uncompared.size() > model.assessment.voters / 2) {
-    page.Say(Labelled(
-        "At risk", "an unknown number of writes that reached only " + causes::NamesOf(uncompared),
-        Style::kWarn));
-  } else if (loses_nothing) {
-    page.Say(Labelled("At risk", "no acknowledged write, if these disks are not old copies",
-                      Style::kGood));
-  }
+  std::vector<Prose> risks = facts.loss.none() ? text.lost : std::vector<Prose>();
+  std::ranges::copy(text.at_risk, std::back_inserter(risks));
+  SayAll("At risk", WithoutOptions(risks), text.has_no_risk ? Style::kGood : Style::kWarn, page);
 }
 
-void SayWhatIsKept(const Model& model, Page& page) {
+void SaySource(const Model& model, Page& page) {
   const session::Outcome& outcome = model.proposal->outcome;
-  const etcd::Plan& plan = *outcome.plan;
-  if (model.proposal->change.backup.merge) {
-    if (!plan.supplied.empty())
-      page.Say(Labelled(plan.loss.none() ? "Database" : "Kept", plan.supplied, Style::kGood));
-  } else if (const auto& base = model.proposal->base) {
+  if (model.proposal->change.backup.merge) return;
+  if (const auto& base = model.proposal->base) {
     page.Say(
         Labelled("Database", fmt::format("is copied from {}, which stays as it is", base->Name())));
   } else if (outcome.backup) {
@@ -77,17 +81,6 @@ void SayWhatIsKept(const Model& model, Page& page) {
                     outcome.backup->revision, outcome.backup->at == 0 ? "" : ", made " + made,
                     report::DescribeReplay(outcome))));
   }
-  if (!plan.loss.none()) return;
-  if (plan.at_risk.empty()) return SayAll("At risk", WithoutOptions(plan.lost), Style::kWarn, page);
-  const Place& place = model.chosen().place;
-  page.Say(Labelled("Kept",
-                    "every acknowledged write " +
-                        (place.is_disk() ? "on " + place.Name() : "in this data directory"),
-                    Style::kGood));
-  if (plan.is_risk_on_others && model.assessment.cluster.size() > 1) {
-    return SayRiskAfterComparison(model, page);
-  }
-  page.Say(Labelled("At risk", plan.at_risk, Style::kWarn));
 }
 
 void SayPreparation(const session::Outcome& outcome, Page& page) {
@@ -136,7 +129,7 @@ void SayWarnings(const Model& model, Page& page) {
   if (!outcome.members.is_member_running) std::erase(warnings, outcome.members.warning);
   // These are among the first lines.
   std::erase(warnings, session::StrangersWarning(outcome));
-  for (const std::string& line : outcome.plan->left_behind) std::erase(warnings, line);
+  for (const std::string& line : outcome.plan->facts.left_behind) std::erase(warnings, line);
   if (report::IsFull(outcome))
     warnings.emplace_back("etcd will refuse writes until space is freed");
   if (!outcome.host.kind->procedures.undone_by.empty()) {
@@ -176,7 +169,8 @@ std::vector<std::string> DescribeRescue(const Model& model, Page& page) {
   SayAll("Lost", losses, Style::kBad, page);
   SayAll("Left out", SetAside(model), Style::kWarn, page);
   SayPreparation(model.proposal->outcome, page);
-  SayWhatIsKept(model, page);
+  SaySource(model, page);
+  SayFacts(model, page);
   SayChanges(model.proposal->outcome, page);
   SayWarnings(model, page);
   page.view.commands = {{Action::kDetails, "Details"}};
@@ -184,8 +178,10 @@ std::vector<std::string> DescribeRescue(const Model& model, Page& page) {
                                         : session::kAcceptWord);
   if (word == session::kAcceptWord) {
     // Only what has to be accepted stands out.
+    const bool has_red = compat::Contains(page.view.body, Style::kBad, &Line::style);
     for (Line& line : page.view.body) {
-      if (line.style == Style::kGood || line.style == Style::kWarn) line.style = Style::kPlain;
+      if (has_red && (line.style == Style::kGood || line.style == Style::kWarn))
+        line.style = Style::kPlain;
     }
     return {word};
   }

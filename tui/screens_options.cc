@@ -148,8 +148,8 @@ void AddStrategies(const etcd::Advice& advice, Page& page) {
     if (way.error) {
       choice.details = {
           Text((lacks_input ? "" : "not possible: ") + way.error->message, Style::kDim)};
-    } else if (!way.loss.none()) {
-      choice.details = {Text("loses " + etcd::Describe(way.loss), Style::kWarn)};
+    } else if (!way.facts->loss.none()) {
+      choice.details = {Text("loses " + etcd::Describe(way.facts->loss), Style::kWarn)};
     }
     page.Add(std::move(choice), [i](Model& m) { return ChooseStrategy(m, i); });
   }

@@ -148,8 +148,8 @@ Effects ProposeRepair(Model& model) {
 void AddRepair(const Model& model, std::string_view before, Page& page) {
   const Proposal& proposal = *model.chosen().proposal;
   Choice choice{Capitalized(std::string(before) + DescribeRepair(proposal))};
-  if (const etcd::Loss& loss = proposal.outcome.plan->loss; !loss.none()) {
-    choice.details = {Text("loses " + etcd::Describe(loss), Style::kWarn)};
+  if (const etcd::PlanFacts& facts = proposal.outcome.plan->facts; !facts.loss.none()) {
+    choice.details = {Text("loses " + etcd::SummarizeLoss(facts), Style::kWarn)};
   }
   page.Add(std::move(choice), ProposeRepair);
 }
@@ -290,8 +290,7 @@ void ShowNothingToDo(const Model& model, Page& page) {
   for (const std::string& lost : LossesOnOtherDisks(model.examined, model.assessment, {}, {})) {
     page.Say(Labelled("Lost", lost, Style::kBad));
   }
-  for (const std::string& lost : outcome.plan->loss.none() ? std::vector<std::string>()
-                                                           : WithoutOptions(outcome.plan->lost)) {
+  for (const std::string& lost : WithoutOptions(etcd::DescribeFacts(outcome.plan->facts).lost)) {
     page.Say(Labelled("Lost", lost, Style::kBad));
   }
   if (report::IsFull(outcome))

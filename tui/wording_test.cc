@@ -3,6 +3,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "rescue/advice/node/node_testing.h"
+#include "rescue/etcd/plan/plan_testing.h"
 #include "rescue/repair/report/next_steps.h"
 #include "rescue/repair/report/report.h"
 #include "rescue/repair/report/stored_steps.h"
@@ -51,7 +52,8 @@ TEST_CASE("OurOptionsAreLeftOutAndEtcdsStay") {
 
 TEST_CASE("TheStepsOfAKeptReportLookAsTheyDidAfterTheRescue") {
   report::Outcome outcome;
-  outcome.plan.emplace().cluster.survivor = {1, "cp-0", {"https://10.0.0.1:2380"}, {}};
+  outcome.plan.emplace(etcd::LosslessPlan()).cluster.survivor = {
+      1, "cp-0", {"https://10.0.0.1:2380"}, {}};
   outcome.plan->cluster.removed = {{2, "cp-1", {"https://10.0.0.2:2380"}, {}}};
   outcome.applied.emplace();
   const auto shown = [](const std::vector<Steps>& items) {

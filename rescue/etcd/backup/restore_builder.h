@@ -23,7 +23,11 @@ namespace rescue::backup {
 inline constexpr std::string_view kFreshMember = "member.new";
 
 struct RestorePlan {
-  etcd::Plan plan;
+  // Both the loss and the risk are unknown until the backup has been compared with a member.
+  etcd::Plan plan{etcd::Strategy::kRestore,
+                  {{etcd::Kept::Source::kBackup},
+                   etcd::Loss::Unknown(),
+                   etcd::Risk(etcd::Risk::Others::kNoneKnown)}};
   etcd::PlanOptions options;  // complete: name, peer URLs and token are set
   etcd::NodeEtcd node;
   Attributes file;  // of the files that are built

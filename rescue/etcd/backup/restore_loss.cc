@@ -1,13 +1,15 @@
 #include "rescue/etcd/backup/restore_loss.h"
 
 #include "rescue/etcd/backup/backup_keys.h"
-#include "rescue/etcd/compare/loss_text.h"
 #include "rescue/etcd/compare/read_keys.h"
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/etcd/inspect/wal_continuity.h"
+#include "rescue/etcd/plan/plan_steps.h"
 
 namespace rescue::backup {
 namespace {
+
+using enum etcd::LossCause::Kind;
 
 // An empty database beside a snapshot record is what etcd has created in place of a lost one.
 bool HasOwnDatabase(const etcd::Findings* old) {
@@ -17,19 +19,19 @@ bool HasOwnDatabase(const etcd::Findings* old) {
 }
 
 // Names the lost keys for -v and for the JSON.
-void ListKeys(const etcd::OwnPart& lost, etcd::Plan& plan) {
+void ListKeys(const etcd::OwnPart& lost, etcd::PlanFacts& facts) {
   if (!lost.keys) return;
   for (const etcd::KeySet* keys : {&lost.keys->missing, &lost.keys->changed, &lost.keys->revived}) {
-    plan.loss.keys += keys->count;
-    if (keys->names.size() < keys->count) plan.affected_keys.is_complete = false;
+    facts.loss.keys += keys->count;
+    if (keys->names.size() < keys->count) facts.affected_keys.is_complete = false;
     for (const etcd::LostKey& key : keys->names) {
-      plan.affected_keys.Add(key.name,
-                             key.is_uncertain ? etcd::Harm::kUncertain : etcd::Harm::kLost);
+      facts.affected_keys.Add(key.name,
+                              key.is_uncertain ? etcd::Harm::kUncertain : etcd::Harm::kLost);
     }
   }
   // Heartbeats have no names here.
-  plan.loss.keys += lost.keys->heartbeats;
-  if (!lost.keys->is_complete || lost.keys->heartbeats > 0) plan.affected_keys.is_complete = false;
+  facts.loss.keys += lost.keys->heartbeats;
+  if (!lost.keys->is_complete || lost.keys->heartbeats > 0) facts.affected_keys.is_complete = false;
 }
 
 // Returns the last entry that this member is known to have had.
@@ -50,38 +52,33 @@ std::uint64_t CountWritesAfterBackup(const etcd::Findings& joined, const Source&
   return etcd::Excess(entries, other_entries + in_deltas);
 }
 
-const char* DescribeNoLaterWrites(const etcd::Findings& old) {
-  return old.log && old.log->end.kind == raftlog::LogEndKind::kDamaged
-             ? "all writes after the backup; this member has none, unless they are in the corrupt "
-               "part of its WAL"
-             : "any writes after the backup; this disk has none";
+bool IsWalCorrupt(const etcd::Findings& old) {
+  return old.log && old.log->end.kind == raftlog::LogEndKind::kDamaged;
 }
 
 // The member's database is corrupt or lost, and its WAL is not replayed.
 Status ExplainLossByWal(const FileView& data, const etcd::Findings& old,
                         const etcd::Findings& joined, const Source& source, RestorePlan& restore) {
-  etcd::Plan& plan = restore.plan;
+  etcd::PlanFacts& facts = restore.plan.facts;
   const bool has_database = HasOwnDatabase(&old);
   ASSIGN_OR_RETURN(restore.parting, CompareWithBackup(data, old, source));
   const etcd::Parting parting = restore.parting.value_or(etcd::Parting());
-  plan.loss.users = parting.first.has_own_users;
+  facts.loss = etcd::Loss::Nothing();
+  facts.loss.users = parting.first.has_own_users;
   if (restore.parting) {
-    if (has_database) plan.database.revision_before = old.backend->latest.main;
+    if (has_database) restore.plan.database.revision_before = old.backend->latest.main;
     restore.is_other_past =
         parting.first.keys && parting.first.keys->any() && !parting.has_common_past;
-    if (plan.loss.users || (parting.first.keys && parting.first.keys->any())) {
-      plan.lost.emplace_back(etcd::DescribeLoss(parting.first, "the backup"));
-      std::ranges::move(etcd::ListLostKeys(parting.first), std::back_inserter(plan.lost_details));
+    if (facts.loss.users || (parting.first.keys && parting.first.keys->any())) {
+      facts.replaced = parting.first;
     }
   }
 
   // A restore restarts the indexes, so the WAL does not match even the backup that was restored.
   if (raftlog::BeganWithARestore(*old.log) && !restore.is_other_past &&
       (!has_database || etcd::LogIsForeign(joined))) {
-    plan.loss.unknown = true;
-    plan.lost.push_back(
-        "all writes that the backup lacks; their number is unknown, because this member's WAL "
-        "begins with a restore and cannot be matched with the backup");
+    facts.loss.unknown = true;
+    facts.causes.push_back({kUnmatchedWal});
     return {};
   }
   const std::uint64_t last = LastKnownEntry(data, old);
@@ -91,11 +88,9 @@ Status ExplainLossByWal(const FileView& data, const etcd::Findings& old,
   const bool has_diverged = restore.is_other_past || (etcd::LogIsForeign(joined) && !has_gap);
   const bool is_related = etcd::IsMemberOfBackend(joined) || (has_database && !old.backend_error);
   if (has_diverged || !is_related) {
-    plan.loss.unknown = true;
-    plan.lost.push_back(fmt::format(
-        "all data of this member, up to WAL entry {}: the backup {} from another cluster or a "
-        "diverged history",
-        last, has_diverged ? "is" : "does not list this member, so it may be"));
+    facts.loss.unknown = true;
+    facts.causes.push_back(
+        {.kind = has_diverged ? kForeignBackup : kUnlistedMember, .entry = last});
     return {};
   }
   // `etcdutl snapshot restore` restarts the indexes, so the entries alone may count too few.
@@ -104,58 +99,50 @@ Status ExplainLossByWal(const FileView& data, const etcd::Findings& old,
       !has_database              ? 0
       : parting.is_one_history() ? etcd::Excess(own.total_writes, parting.second.total_writes)
                                  : own.writes.at_most.value_or(own.total_writes);
-  plan.loss.revisions = plan.loss.writes = std::max(
+  facts.loss.revisions = facts.loss.writes = std::max(
       {CountWritesAfterBackup(joined, source, last), by_contents, restore.unmatched_writes});
-  plan.loss.unknown = old.log->end.kind == raftlog::LogEndKind::kDamaged;
-  if (plan.loss.writes == 0) {
-    plan.lost.emplace_back(DescribeNoLaterWrites(old));
-    return {};
-  }
-  plan.lost.push_back(fmt::format(
-      "up to {}{}: this member is at WAL entry {}, but the backup's database is at entry {}",
-      Plural(plan.loss.writes, "# write", "# writes"),
-      plan.loss.unknown ? ", plus any in the corrupt part of the WAL" : "", last, applied));
+  facts.loss.unknown = IsWalCorrupt(old);
+  facts.causes.push_back({.kind = facts.loss.writes == 0 ? kNoLaterWrites : kLaterWrites,
+                          .count = facts.loss.writes,
+                          .is_wal_corrupt = IsWalCorrupt(old)});
   return {};
 }
 
 Status ExplainLossByContents(const FileView& data, const etcd::Findings& old, const Source& source,
                              RestorePlan& restore) {
-  etcd::Plan& plan = restore.plan;
-  plan.database.revision_before = old.backend->latest.main;
+  etcd::PlanFacts& facts = restore.plan.facts;
+  restore.plan.database.revision_before = old.backend->latest.main;
   ASSIGN_OR_RETURN(restore.parting, CompareWithBackup(data, old, source));
   const etcd::Parting& parting = *restore.parting;
   const etcd::OwnPart& lost = parting.first;
   restore.is_other_past = !parting.is_one_history() && (lost.matters() || lost.writes.at_least > 0);
   restore.loses_keys = lost.matters() && !lost.writes.none() && !lost.only_lags;
-  plan.loss.users = lost.has_own_users;
-  if (lost.writes.none() && !plan.loss.users) {
+  facts.loss = etcd::Loss::Nothing();
+  facts.loss.users = lost.has_own_users;
+  if (lost.writes.none() && !facts.loss.users) {
     // Each entry after a corrupt part of the WAL may be a write that the comparison has not seen.
     const std::uint64_t seen = std::max(old.LastIndex(), old.ConsistentIndex());
     const std::uint64_t unseen = old.log ? etcd::Excess(LastKnownEntry(data, old), seen) : 0;
-    plan.loss.unknown = unseen > etcd::Excess(parting.second.total_writes, lost.total_writes);
-    plan.lost.emplace_back(DescribeNoLaterWrites(old));
+    facts.loss.unknown = unseen > etcd::Excess(parting.second.total_writes, lost.total_writes);
+    facts.causes.push_back({.kind = kNoLaterWrites, .is_wal_corrupt = IsWalCorrupt(old)});
     return {};
   }
-  plan.loss.unknown = !lost.writes.at_most || !lost.keys ||
-                      (restore.is_other_past && parting.differs && !parting.has_common_past);
-  plan.loss.revisions = plan.loss.writes =
-      plan.loss.unknown ? lost.writes.at_least : *lost.writes.at_most;
-  ListKeys(lost, plan);
+  facts.loss.unknown = !lost.writes.at_most || !lost.keys ||
+                       (restore.is_other_past && parting.differs && !parting.has_common_past);
+  facts.loss.revisions = facts.loss.writes =
+      facts.loss.unknown ? lost.writes.at_least : *lost.writes.at_most;
+  ListKeys(lost, facts);
   if (lost.none()) {
-    plan.lost.emplace_back(
-        "all writes after the backup; this member has no key that the backup lacks");
+    facts.causes.push_back({kNoLaterKeys});
     return {};
   }
-  plan.lost.push_back(Offer("{}[{}]", etcd::DescribeLoss(lost, "the backup"),
-                            plan.affected_keys.names.empty() ? "" : " (-v lists them)"));
+  facts.replaced = lost;
   if (lost.writes.none() || lost.only_lags) return {};
   // A revision bump is a fork too, but does not make the backup another history's.
-  const char* const reason =
-      parting.is_one_history() || parting.second.none() ? "this member is newer than the backup"
-      : !parting.differs        ? "it is unknown whether the backup is from this member's history"
-      : parting.has_common_past ? "the backup is from a diverged history"
-                                : "the backup is from another cluster or a diverged history";
-  plan.lost.emplace_back(reason);
+  facts.causes.push_back({parting.is_one_history() || parting.second.none() ? kMemberIsNewer
+                          : !parting.differs                                ? kUnknownHistory
+                          : parting.has_common_past                         ? kDivergedHistory
+                                                                            : kOtherCluster});
   return {};
 }
 
@@ -182,13 +169,14 @@ Result<std::optional<etcd::Parting>> CompareWithBackup(const FileView& data,
 Status ExplainRestoreLoss(const FileView& data, const etcd::Findings* old,
                           const etcd::Findings* joined, const Source& source,
                           RestorePlan& restore) {
+  etcd::PlanFacts& facts = restore.plan.facts;
+  if (HasOwnDatabase(old)) facts.risk = etcd::AssessRisk(*old);
+  facts.risk.AddListedMembers(restore.plan.cluster.removed);
   if (old != nullptr && joined != nullptr && !joined->backend_error) {
     return ExplainLossByWal(data, *old, *joined, source, restore);
   }
   if (HasOwnDatabase(old)) return ExplainLossByContents(data, *old, source, restore);
-  restore.plan.lost.emplace_back(
-      "all writes after the backup; their number is unknown without a readable database");
-  restore.plan.loss.unknown = true;
+  facts.causes.push_back({kNoReadableDatabase});
   return {};
 }
 
@@ -206,19 +194,12 @@ void ExplainEntriesBeyondWal(const FileView& data, const etcd::Findings& old,
                              RestorePlan& restore) {
   const std::uint64_t entries = CountEntriesBeyondWal(data, old);
   if (entries == 0) return;
-  etcd::Plan& plan = restore.plan;
-  if (plan.loss.none()) plan.lost.clear();
-  plan.at_risk.clear();
-  plan.is_risk_on_others = false;
-  plan.loss.entries = std::max(plan.loss.entries, entries);
-  plan.loss.revisions = std::max(plan.loss.revisions, entries);
+  etcd::PlanFacts& facts = restore.plan.facts;
+  facts.loss.entries = std::max(facts.loss.entries, entries);
+  facts.loss.revisions = std::max(facts.loss.revisions, entries);
   // The newest pages of the database may be among the corrupt ones.
-  plan.loss.unknown = true;
-
-  plan.lost.push_back(
-      Offer("the writes of {} or more entries: this member's WAL ends at entry {}, but its corrupt "
-            "database has applied entry {}",
-            entries, old.LastIndex(), old.LastIndex() + entries));
+  facts.loss.unknown = true;
+  facts.causes.push_back({kBeyondWal, entries, old.LastIndex()});
 }
 
 }  // namespace rescue::backup

@@ -112,18 +112,6 @@ Result<edit::EditList> MakeEdits(const FileView& data, const Source& source, boo
   return edits;
 }
 
-std::string DescribeSource(const Source& source) {
-  std::string text =
-      fmt::format("all keys in {} ({})", source.base_path, FormatSize(source.base_size));
-  if (!source.deltas.empty()) {
-    text += fmt::format(" and {} (revisions {} to {})",
-                        Plural(source.deltas.size(), "# delta snapshot", "# delta snapshots"),
-                        source.deltas.front().name.start, source.deltas.back().name.last);
-  }
-  if (source.reached() != 0) text += fmt::format(", up to revision {}", source.reached());
-  return text;
-}
-
 // Returns the last revision that an object of etcd-backup-restore names, in the store or next to the
 // single snapshot that is restored. Returns 0 for other backups.
 std::uint64_t EndOfSidecarStore(const Source& source) {
@@ -189,7 +177,7 @@ Status CarryLog(const FileView& both, const etcd::Findings& findings, const Sour
     restore.options.mark_compacted = restore.options.wal_spans_bumps = true;
   }
   ASSIGN_OR_RETURN(auto member, etcd::PlanNewMember(both, findings, restore.options));
-  RETURN_IF_ERROR(etcd::SummarizeLoss(both, findings, member.plan));
+  RETURN_IF_ERROR(etcd::CountLoss(both, findings, member.plan));
   restore.plan = std::move(member.plan);
   restore.carries_log = true;
   etcd::PromiseState(findings, restore.plan);
@@ -240,11 +228,8 @@ void ChooseBumpForSidecar(const Source& source, bool recommend, RestorePlan& res
   const bool is_earlier_point = revision < end && (source.options.to_revision || !source.store);
   // Of a file that was copied or saved elsewhere, the store is not in sight.
   const bool may_be_earlier =
-      restore.node.has_sidecar && !source.in_store && !restore.plan.loss.none();
-  if (is_earlier_point) {
-    restore.plan.left_behind.push_back(
-        fmt::format("the later writes in the store, up to revision {}", end));
-  }
+      restore.node.has_sidecar && !source.in_store && !restore.plan.facts.loss.none();
+  if (is_earlier_point) restore.plan.facts.store_end = end;
   ChooseBump(source, recommend || is_earlier_point || may_be_earlier, restore);
   if (!recommend && !restore.added.empty()) {
     restore.plan.AddLastingWarning(
@@ -259,16 +244,8 @@ void ChooseBumpForSidecar(const Source& source, bool recommend, RestorePlan& res
 }
 
 void ExplainBackup(const Source& source, const etcd::PlanOptions& options, etcd::Plan& plan) {
-  plan.kept.push_back(DescribeSource(source));
   plan.database.lists_again = options.bump() > 0 && (options.mark_compacted || options.compact);
   plan.database.misleads_clients = !plan.database.lists_again;
-  if (options.bump() > 0) {
-    plan.kept.push_back(
-        fmt::format("every key with its revisions; the revision is bumped by {}{}", options.bump(),
-                    plan.database.lists_again
-                        ? ", and older revisions are marked compacted so that clients resync"
-                        : ""));
-  }
   plan.warnings.emplace_back(
       "the cluster gets new IDs, so the old members cannot rejoin with their existing data");
   if (source.deltas.empty()) return;
@@ -357,7 +334,6 @@ Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* 
     // Without its own database, the member is named by the backup's member list.
     const bool is_listed = joined && !old->backend && etcd::IsMemberOfBackend(*joined);
     RETURN_IF_ERROR(CompleteMember(is_listed ? &*joined : old, node, restore.options, plan));
-    plan.strategy = etcd::Strategy::kRestore;
     plan.cluster.survivor.name = restore.options.name;
     plan.cluster.survivor.peer_urls = restore.options.peer_urls;
     plan.cluster.survivor.id =
@@ -384,19 +360,12 @@ Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* 
   plan.fingerprint = edit::Fingerprint(plan.edits);
   plan.database.backend_pages = 1;  // a backend that has to be checked afterwards
 
-  if (restore.carries_log) {
-    plan.kept.insert(plan.kept.begin(),
-                     fmt::format("{}, plus all later writes from this member's WAL", source.label));
-  } else {
-    ExplainBackup(source, restore.options, plan);
-  }
+  etcd::Kept& kept = plan.facts.kept;
+  kept = {restore.carries_log ? etcd::Kept::Source::kBackupAndWal : etcd::Kept::Source::kBackup,
+          source.base_path, source.deltas.size()};
+  if (has_member) kept.old_files = std::get<edit::Rename>(plan.edits.back()).to;
+  if (!restore.carries_log) ExplainBackup(source, restore.options, plan);
   for (const std::string& note : source.notes) plan.warnings.push_back(note);
-  if (has_member) {
-    plan.kept.push_back(
-        fmt::format("the old member directory, renamed to {}; the undo command needs it, so delete "
-                    "it only when the cluster is healthy",
-                    std::get<edit::Rename>(plan.edits.back()).to));
-  }
   return restore;
 }
 

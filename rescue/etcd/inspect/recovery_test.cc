@@ -12,6 +12,7 @@
 #include "rescue/etcd/inspect/diagnosis.h"
 #include "rescue/etcd/mvcc/history_testing.h"
 #include "rescue/etcd/plan/plan.h"
+#include "rescue/etcd/plan/plan_text.h"
 #include "tests/support/fixtures.h"
 #include "tests/support/sample.h"
 
@@ -68,8 +69,8 @@ void CheckRescuedWithoutLoss(const TwoCommits& member, const FileView& torn,
   options.accept_loss = !findings.recovery.loss.doubts.empty();
   const auto plan = MakePlan(torn, findings, options);
   if (!plan) FAIL(plan.error().message);
-  CHECK(plan->loss.none() == !options.accept_loss);
-  CHECK(plan->affected_keys.names.empty());
+  CHECK(plan->facts.loss.none() == !options.accept_loss);
+  CHECK(plan->facts.affected_keys.names.empty());
   CHECK_FALSE(findings.recovery.loss.has_gaps);
   const auto rescued = Rehearse(torn, findings, *plan);
   if (!rescued) FAIL(rescued.error().message);
@@ -188,12 +189,15 @@ TEST_CASE("ALossNeedsConsentAndIsSummarizedAsWritesAndKeys") {
     if (!kept.contains(key)) missing.insert(DecodeRevision(key).value().main);
   }
   CHECK_FALSE(missing.empty());
-  CHECK_FALSE(plan.loss.has_upper_bound());
-  CHECK(plan.loss.writes <= missing.size());
-  REQUIRE(plan.lost.size() == 1);
-  CHECK(plan.lost.front().text().starts_with(fmt::format("at least {} writes", plan.loss.writes)));
-  CHECK(plan.lost.front().text().size() < 3 * std::size_t{70});
-  CHECK_FALSE(plan.lost_details.empty());
+  CHECK_FALSE(plan.facts.loss.has_upper_bound());
+  CHECK(plan.facts.loss.writes <= missing.size());
+  REQUIRE(DescribeFacts(plan.facts).lost.size() == 1);
+  CHECK(DescribeFacts(plan.facts)
+            .lost.front()
+            .text()
+            .starts_with(fmt::format("at least {} writes", plan.facts.loss.writes)));
+  CHECK(DescribeFacts(plan.facts).lost.front().text().size() < 3 * std::size_t{70});
+  CHECK_FALSE(DescribeFacts(plan.facts).lost_details.empty());
 }
 
 TEST_CASE("AWalThatOnlySeemedBehindARunningEtcdNeedsNoRecovery") {

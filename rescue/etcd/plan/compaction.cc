@@ -115,7 +115,7 @@ Result<DatabaseEdits> PlanExchange(const FileView& data, const Findings& finding
   plan.stand_ins.insert(
       plan.stand_ins.begin(),
       edit::Rename{JoinPath(old, LastName(findings.backend_path)), std::string(kBackendPath)});
-  plan.kept.push_back(fmt::format("the old database, in {} (undo restores it)", summary.old_files));
+  plan.facts.kept.old_files = summary.old_files;
   return edits;
 }
 
@@ -136,12 +136,7 @@ Result<CompactionTail> BeginCompaction(const FileView& data, const Findings& fin
     summary.keeps_alarm_until_start = tail.needs_alarm;
   }
   plan.wal.replaced_entries = tail.replaced;
-  if (tail.rejected > 0) {
-    plan.kept.push_back(fmt::format(
-        "{} that the NOSPACE alarm blocked {} rejected: the plan turns {}",
-        Plural(tail.rejected, "# request", "# requests"), Plural(tail.rejected, "stays", "stay"),
-        Plural(tail.rejected, "it into an empty WAL entry", "them into empty WAL entries")));
-  }
+  plan.wal.rejected_requests = tail.rejected;
   if (tail.needs_alarm) {
     plan.warnings.emplace_back(
         "the alarm stays set until etcd starts, because it may have blocked some "

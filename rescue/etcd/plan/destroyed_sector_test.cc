@@ -8,6 +8,7 @@
 #include "rescue/etcd/inspect/zeroed_sectors.h"
 #include "rescue/etcd/mvcc/history_testing.h"
 #include "rescue/etcd/plan/plan.h"
+#include "rescue/etcd/plan/plan_text.h"
 #include "tests/support/fixtures.h"
 #include "tests/support/memory_file_system.h"
 
@@ -88,10 +89,11 @@ TEST_CASE("ADestroyedSectorInTheAppliedPartOfTheWalLosesNothing") {
   const WithHole data(*survivor.files, survivor.end.path, survivor.SectorOf(applied / 2), true);
   const Findings findings = Inspect(data).value();
   const Plan plan = PlanNewWal(data, findings);
-  CAPTURE(plan.lost, plan.lost_details, findings.ConsistentIndex());
-  CHECK(plan.loss.none());
+  CAPTURE(ListLost(plan.facts), DescribeFacts(plan.facts).lost_details, findings.ConsistentIndex());
+  CHECK(plan.facts.loss.none());
   CHECK(plan.wal.commit_after == survivor.intact.LastIndex());
-  CHECK(plan.at_risk == PlanNewWal(*survivor.files, survivor.intact).at_risk);
+  CHECK(DescribeFacts(plan.facts).at_risk ==
+        DescribeFacts(PlanNewWal(*survivor.files, survivor.intact).facts).at_risk);
   for (const Diagnosis& diagnosis : Diagnose(findings)) {
     CAPTURE(diagnosis.text);
     CHECK(diagnosis.code != "backend-damaged");
@@ -106,7 +108,7 @@ TEST_CASE("AnUnexplainedHoleBesideUnverifiedValuesIsALoss") {
       survivor.intact.log->Find(survivor.intact.ConsistentIndex())->record_offset;
   const WithHole data(*survivor.files, survivor.end.path, survivor.SectorOf(applied / 2), false);
   const Findings findings = Inspect(data).value();
-  CHECK_FALSE(PlanNewWal(data, findings).loss.none());
+  CHECK_FALSE(PlanNewWal(data, findings).facts.loss.none());
   CHECK_FALSE(IsWalOlder(findings));
   CHECK_FALSE(findings.recovery.is_corrupt());
 }
@@ -117,7 +119,7 @@ TEST_CASE("AHoleInAnEntryThatWasNotAppliedIsALoss") {
   const auto* const entry = survivor.intact.log->Find(survivor.intact.ConsistentIndex() + 1);
   const WithHole data(*survivor.files, survivor.end.path, survivor.SectorOf(entry->data_offset),
                       true);
-  CHECK_FALSE(PlanNewWal(data, Inspect(data).value()).loss.none());
+  CHECK_FALSE(PlanNewWal(data, Inspect(data).value()).facts.loss.none());
 }
 
 TEST_CASE("ADestroyedEndOfTheWalIsNoTornWrite") {
@@ -131,12 +133,12 @@ TEST_CASE("ADestroyedEndOfTheWalIsNoTornWrite") {
 
   const WithHole data(*survivor.files, survivor.end.path, hole, true);
   const Plan plan = PlanNewWal(data, Inspect(data).value());
-  CHECK_FALSE(plan.loss.has_upper_bound());
+  CHECK_FALSE(plan.facts.loss.has_upper_bound());
 
   // The same after an earlier hole, from which the records are found by a search.
   const WithHole both(data, survivor.end.path, survivor.SectorOf(2 * kTestSector), false);
   const WithHole known(both, survivor.end.path, hole, true);
-  CHECK_FALSE(PlanNewWal(known, Inspect(known).value()).loss.none());
+  CHECK_FALSE(PlanNewWal(known, Inspect(known).value()).facts.loss.none());
 }
 
 TEST_CASE("AZeroedEndOfTheWalStaysALossUntilItIsRepaired") {
@@ -154,7 +156,7 @@ TEST_CASE("AZeroedEndOfTheWalStaysALossUntilItIsRepaired") {
   CHECK(WalHasLostWrites(findings));
 
   const Plan plan = PlanNewWal(*survivor.files, findings);
-  CHECK_FALSE(plan.loss.none());
+  CHECK_FALSE(plan.facts.loss.none());
   CHECK_FALSE(
       WalHasLostWrites(Inspect(*edit::MakeOverlay(*survivor.files, plan.edits).value()).value()));
 }

@@ -6,6 +6,7 @@
 #include "rescue/etcd/bolt/both_metas_testing.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/plan/plan.h"
+#include "rescue/etcd/plan/plan_text.h"
 #include "rescue/etcd/raftlog/continuation.h"
 #include "tests/support/fixtures.h"
 
@@ -113,7 +114,7 @@ TEST_CASE("ATermThatIsNotUpToDateLosesNothing") {
   const auto rescued = survivor.Rescue();
   REQUIRE(rescued);
   CHECK(rescued->plan().wal.tail_entries == survivor.findings.tail.entries);
-  CHECK(rescued->plan().loss.none());
+  CHECK(rescued->plan().facts.loss.none());
 }
 
 // A restore by etcd 3.4 leaves the term of the cluster before in the backend.
@@ -150,7 +151,7 @@ TEST_CASE("ARecordThatEtcdCannotReadIsRestored") {
   REQUIRE(survivor.findings.CheckAsFound()->unreadable_count == 1);
   const auto rescued = survivor.Rescue();
   REQUIRE(rescued);
-  CHECK(rescued->plan().loss.none());
+  CHECK(rescued->plan().facts.loss.none());
   CHECK(rescued->after().check->unreadable_count == 0);
   CHECK(Verify(rescued->after()));
 }
@@ -196,7 +197,7 @@ TEST_CASE("ABackendOfAnotherPastIsMadeAnewFromTheLog") {
   REQUIRE(advice.recommended);
   const Alternative& way = advice.alternatives[*advice.recommended];
   CHECK(way.flags == "--strategy rebuild --accept-loss");
-  CHECK(way.loss.diverged);
+  CHECK(way.facts->loss.diverged);
 }
 
 // etcd would start, lead alone, and put the writes of one past on top of the other.
@@ -218,7 +219,7 @@ TEST_CASE("ALogOfAnotherPastIsNotLeftBesideABackendThatLeadsAlone") {
   const Plan restored = MakePlan(*rescued, findings, options).value();
   CHECK_FALSE(restored.nothing_to_do());
   CHECK(restored.wal.carried_entries == 0);
-  CHECK(restored.loss.unknown);
+  CHECK(restored.facts.loss.unknown);
 }
 
 TEST_CASE("WritesOfAnotherPastAreNotMixedInWhereThereIsAnotherWay") {
@@ -319,7 +320,7 @@ TEST_CASE("WritesThatEtcdSkippedAreNotCalledSafe") {
   const Advice advice =
       Advise(*without_many, Inspect(*without_many).value(), PlanOptions()).value();
   const Alternative& way = advice.alternatives.at(advice.recommended.value());
-  CHECK(way.loss.none());
+  CHECK(way.facts->loss.none());
   CHECK(Inspect(*without_many).value().recovery.method == Recovery::Method::kPageScan);
 }
 
@@ -337,7 +338,7 @@ TEST_CASE("ASnapThatIsNewerThanAllElseTellsOfAnOlderBackup") {
   PlanOptions options;
   options.accept_loss = true;
   const Plan plan = MakePlan(*data, findings, options).value();
-  CHECK(plan.loss.newer_data);
+  CHECK(plan.facts.loss.newer_data);
   CHECK(fmt::format("{}", fmt::join(plan.warnings, "\n")).contains(".snap was created at entry"));
 }
 
@@ -379,7 +380,7 @@ TEST_CASE("ALogThatWasBegunAnewIsNotWhatABackendIsMadeFrom") {
   REQUIRE(advice.recommended);
   const Alternative& way = advice.alternatives[*advice.recommended];
   CHECK(way.options.strategy == Strategy::kRestore);
-  CHECK(way.loss.unknown);
+  CHECK(way.facts->loss.unknown);
 }
 
 // All others were lost when a new member had its snapshot, and had not written down that it has.
@@ -403,7 +404,7 @@ TEST_CASE("ASnapshotThatCameRightBeforeTheEndIsWhatTheMemberHas") {
   options.bump_revision = 0;
   const auto rescued = Rehearse(*data, findings, MakePlan(*data, findings, options).value());
   REQUIRE(rescued);
-  CHECK(rescued->plan().loss.none());
+  CHECK(rescued->plan().facts.loss.none());
   CHECK(rescued->after().backend->latest == before.backend->latest);
 }
 
@@ -418,7 +419,7 @@ TEST_CASE("OfABackendThatWasCutOffTheRestIsKept") {
   CHECK(findings.missing_bytes == meta.page_size);
   const auto rescued = Rehearse(*data, findings, MakePlan(*data, findings, {}).value());
   REQUIRE(rescued);
-  CHECK(rescued->plan().loss.none());
+  CHECK(rescued->plan().facts.loss.none());
   CHECK(rescued->after().amends.empty());
   CHECK(rescued->after().LastIndex() > before.LastIndex());
 }
@@ -428,10 +429,13 @@ TEST_CASE("OfThreeMembersNobodyKnowsWhatTheOthersDid") {
   const auto data = unpacked.Files();
   const auto findings = Inspect(*data).value();
   const Plan plan = MakePlan(*data, findings, {}).value();
-  REQUIRE_FALSE(plan.lost.empty());
-  CHECK(plan.lost.front().text().starts_with("nothing on this disk is lost"));
-  CHECK(plan.lost.front().text().contains("their number cannot be known here"));
-  CHECK(plan.at_risk.starts_with("an unknown number of writes that reached only "));
+  REQUIRE_FALSE(ListLost(plan.facts).empty());
+  CHECK(ListLost(plan.facts).front().text().starts_with("nothing on this disk is lost"));
+  CHECK(ListLost(plan.facts).front().text().contains("their number cannot be known here"));
+  CHECK(DescribeFacts(plan.facts)
+            .at_risk.at(0)
+            .text()
+            .starts_with("an unknown number of writes that reached only "));
 }
 
 }  // namespace

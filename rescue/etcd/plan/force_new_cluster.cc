@@ -2,6 +2,7 @@
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/etcd/plan/compaction.h"
+#include "rescue/etcd/plan/loss.h"
 #include "rescue/etcd/plan/other_voters.h"
 #include "rescue/etcd/plan/plan_steps.h"
 #include "rescue/etcd/plan/strategies.h"
@@ -236,41 +237,14 @@ Status AddSnapFile(const FileView& data, const Findings& findings, const NewSnap
 
 void Explain(const Findings& findings, const PlanOptions& options, Plan& plan) {
   const auto& log = *findings.log;
-  plan.kept.push_back(fmt::format("cluster ID {} and member ID {}", Hex16(plan.cluster.id),
-                                  Hex16(plan.cluster.survivor.id)));
-  plan.kept.push_back(fmt::format(
-      "the database{}, at revision {} (WAL entries applied up to index {})",
-      plan.database.backend_pages == 0 && !plan.database.compaction ? " (unchanged)" : "",
-      findings.backend->latest.main, findings.ConsistentIndex()));
-  if (plan.wal.tail_entries > 0) {
-    plan.kept.push_back(
-        fmt::format("{} not yet applied to the database (up to {})",
-                    Plural(plan.wal.tail_entries, "# WAL entry that is", "# WAL entries that are"),
-                    Plural(findings.tail.may_write, "# revision", "# revisions")));
-  }
-  // Other losses are said where they are found.
-  if (plan.loss.none()) ExplainNoLoss(findings, plan);
-  const std::uint64_t above = findings.tail.above_commit - plan.loss.chosen;
   const std::uint64_t writes = findings.tail.WritesAfter(plan.wal.commit_before) -
-                               findings.tail.WritesAfter(log.last_index() - plan.loss.chosen);
+                               findings.tail.WritesAfter(log.last_index() - plan.facts.loss.chosen);
   if (writes > 0 && log.hard_state && log.last_term() < log.hard_state->term &&
       OthersMayHaveContinued(findings)) {
     plan.warnings.push_back(
         Offer("{} in flight during a leader election, and may have been discarded by the new "
               "leader[ (<--commit> known drops such writes)]",
               Plural(writes, "# write was", "# writes were")));
-  } else if (above > 0) {
-    plan.kept.push_back(
-        fmt::format("{} above the last known commit index {}; {} in flight when etcd stopped and "
-                    "may not have been acknowledged",
-                    Plural(above, "# WAL entry", "# WAL entries"), plan.wal.commit_before,
-                    Plural(above, "it was", "they were")));
-  }
-  if (plan.wal.rewritten_from > 0) {
-    plan.kept.push_back(
-        fmt::format("the WAL entries from index {} onwards keep their effect: the revision numbers "
-                    "in them are rewritten to match the revision bump",
-                    plan.wal.rewritten_from));
   }
   if (plan.wal.cut_bytes > 0) {
     plan.warnings.push_back(
@@ -385,12 +359,10 @@ Status NeedNoRejectedV2Data(const Findings& findings) {
 // Its writes were made for another key space, and their conditions may not hold in this one.
 void NoteForeignLog(const Findings& findings, Plan& plan) {
   if (!LogIsForeign(findings)) return;
-  plan.loss.unknown = true;
+  plan.facts.loss.unknown = true;
   plan.wal.drops_entries_after = 0;
-  plan.lost.push_back(
-      fmt::format("the writes in the WAL that conflict with the database; the WAL and the database "
-                  "have diverged: {}",
-                  findings.history->reason));
+  plan.facts.causes.push_back(
+      {.kind = LossCause::Kind::kConflictingWal, .evidence = findings.history->reason});
 }
 
 }  // namespace
@@ -403,9 +375,10 @@ Result<Plan> PlanForceNewCluster(const FileView& data, const Findings& findings,
   RETURN_IF_ERROR(NeedUsableTail(findings, options));
   RETURN_IF_ERROR(NeedNoRejectedV2Data(findings));
   const raftlog::Log& log = *findings.log;
-  Plan plan;
-  plan.strategy = Strategy::kForceNewCluster;
-  const std::uint64_t through = ChooseEnd(findings, options.commit, plan.loss, plan.lost);
+  Plan plan(Strategy::kForceNewCluster,
+            {{Kept::Source::kDatabase}, Loss::Nothing(), AssessRisk(findings)});
+  const std::uint64_t through =
+      ChooseEnd(findings, options.commit, plan.facts.loss, plan.facts.causes);
   if (through < log.last_index()) plan.wal.drops_entries_after = through;
   NoteForeignLog(findings, plan);
   ASSIGN_OR_RETURN(const BootState state, ReplayAll(findings, through));
@@ -419,7 +392,8 @@ Result<Plan> PlanForceNewCluster(const FileView& data, const Findings& findings,
   plan.cluster.former_member_id = self;
   plan.cluster.survivor = members.extract(self).mapped();
   plan.wal.commit_before = findings.CommitIndex();
-  plan.wal.tail_entries = findings.tail.entries - plan.loss.chosen;
+  plan.wal.tail_entries = findings.tail.entries - plan.facts.loss.chosen;
+  plan.facts.kept.uncommitted_entries = findings.tail.above_commit - plan.facts.loss.chosen;
   OwnChange own{plan.cluster.survivor.peer_urls, false};
   if (!options.peer_urls.empty()) {
     ASSIGN_OR_RETURN(plan.cluster.survivor.peer_urls, CheckPeerUrls(options.peer_urls));
@@ -449,10 +423,8 @@ Result<Plan> PlanForceNewCluster(const FileView& data, const Findings& findings,
   ASSIGN_OR_RETURN(auto database, PlanDatabase(data, findings, options, commit, plan));
   if (!joiner_needs_snapshot) {
     RETURN_IF_ERROR(KeepNewestSnap(data, findings, database));
-  } else if (findings.HasV2Keys()) {
-    plan.loss.v2_keys = true;
-    plan.lost.emplace_back(
-        "keys and users of the v2 API, which are not copied to the new .snap file");
+  } else {
+    AddV2Loss(findings, plan.facts);
   }
 
   ASSIGN_OR_RETURN(const HeldBack held, HoldBack(data, findings, plan));
@@ -466,9 +438,8 @@ Result<Plan> PlanForceNewCluster(const FileView& data, const Findings& findings,
       ChangeLog(findings, plan, own, through, std::move(rewritten), std::move(requests));
   const bool alone = SimulateNextStart(findings).leads_alone;
   if (alone && database.commit.empty() && change.entries.empty() && held.append.edits.empty() &&
-      findings.amends.empty() && plan.loss.none()) {
-    plan.wal.commit_after = plan.wal.commit_before;
-    plan.kept.emplace_back("everything: the survivor is already the only member");
+      findings.amends.empty() && plan.facts.loss.none()) {
+    MarkUnchanged(plan);
     if (log.end.kind != raftlog::LogEndKind::kClean) {
       plan.warnings.emplace_back(
           "the WAL ends with an incomplete record, which etcd truncates when it starts. The write "

@@ -3,6 +3,7 @@
 #include <ranges>
 
 #include "rescue/etcd/inspect/diagnosis.h"
+#include "rescue/etcd/plan/plan_text.h"
 
 namespace rescue::etcd {
 namespace {
@@ -240,8 +241,8 @@ json ToJson(const Advice& advice) {
         {"keeps_ids", way.options.strategy != Strategy::kRestore || way.options.keep_ids},
         {"possible", way.possible()},
         {"needs_acceptance", way.needs_acceptance},
-        {"loss", ToJson(way.loss)},
-        {"lost", way.lost}};
+        {"loss", ToJson(way.facts ? way.facts->loss : Loss::Nothing())},
+        {"lost", way.facts ? ListLost(*way.facts) : std::vector<Prose>()}};
     if (way.error) alternative["error"] = rescue::ToJson(*way.error);
     alternatives.push_back(std::move(alternative));
   }
@@ -269,6 +270,7 @@ json ToJson(const Plan& plan) {
     edits.push_back(edit::Describe(edit));
     bytes += edit::BytesWritten(edit);
   }
+  const PlanText text = DescribeFacts(plan.facts);
   json document = {{"strategy", Name(plan.strategy)},
                    {"nothing_to_do", plan.nothing_to_do()},
                    {"fingerprint", plan.fingerprint},
@@ -287,15 +289,17 @@ json ToJson(const Plan& plan) {
                    {"revision_before", plan.database.revision_before},
                    {"revision_after", plan.database.revision_after},
                    {"backend_pages", plan.database.backend_pages},
-                   {"loss", ToJson(plan.loss)},
-                   {"affected_keys", AffectedKeysJson(plan.affected_keys)},
+                   {"loss", ToJson(plan.facts.loss)},
+                   {"affected_keys", AffectedKeysJson(plan.facts.affected_keys)},
                    {"cut_bytes", plan.wal.cut_bytes},
                    {"edits", std::move(edits)},
                    {"bytes_to_write", bytes},
-                   {"kept", plan.kept},
-                   {"lost", plan.lost},
-                   {"lost_details", plan.lost_details},
-                   {"left_behind", plan.left_behind},
+                   {"kept", ListKept(plan)},
+                   {"lost", ListLost(plan.facts)},
+                   {"lost_details", text.lost_details},
+                   {"left_behind", text.left_behind},
+                   {"may_return", text.may_return},
+                   {"at_risk", text.at_risk},
                    {"reaches_revision", plan.state.revision},
                    {"warnings", plan.warnings},
                    {"refuses_writes", plan.database.refuses_writes}};

@@ -9,9 +9,11 @@ namespace rescue::etcd {
 // Adds what the database lacks under every strategy that keeps it.
 void AddDatabaseLoss(const Findings& findings, Plan& plan);
 
-// Counts the writes and keys of the WAL entries that the plan drops, moves `plan.lost` to
-// `plan.lost_details`, and puts a summary of at most three lines in its place.
-Status SummarizeLoss(const FileView& data, const Findings& findings, Plan& plan);
+// For a plan that writes a new .snap file, which has no keys of the v2 API.
+void AddV2Loss(const Findings& findings, PlanFacts& facts);
+
+// The last step of a plan: counts the writes and keys that it loses.
+Status CountLoss(const FileView& data, const Findings& findings, Plan& plan);
 
 // Errors (kDataDamaged): "backend-damaged", "record-unreadable" or "loss-not-accepted".
 Status NeedAcceptedLoss(const Findings& findings, const PlanOptions& options, const Plan& plan);

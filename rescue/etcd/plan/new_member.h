@@ -10,6 +10,8 @@
 namespace rescue::etcd {
 
 struct NewMember {
+  explicit NewMember(Plan begun) : plan(std::move(begun)) {}
+
   Plan plan;  // all but its edits
   bolt::CommitPlan backend;
   NewSnapshot snapshot;

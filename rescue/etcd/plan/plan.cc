@@ -8,6 +8,7 @@
 #include "rescue/etcd/mvcc/record_check.h"
 #include "rescue/etcd/plan/loss.h"
 #include "rescue/etcd/plan/plan_steps.h"
+#include "rescue/etcd/plan/plan_text.h"
 #include "rescue/etcd/plan/strategies.h"
 
 namespace rescue::etcd {
@@ -299,8 +300,7 @@ Alternative Try(const FileView& data, const Findings& findings, const PlanOption
   alternative.retry = RetryFor(options, base);
   alternative.flags = FormatOptions(alternative.retry);
   if (plan) {
-    alternative.loss = plan->loss;
-    alternative.lost = plan->lost;
+    alternative.facts = std::move(plan->facts);
   } else {
     alternative.error = plan.error();
   }
@@ -316,7 +316,7 @@ bool NeedsNewIds(const std::string& code) {
 // What is given up without being asked for, the worst first: nobody can take writes of another past
 // out of the data again.
 auto Weight(const Alternative& way) {
-  const Loss& loss = way.loss;
+  const Loss& loss = way.facts->loss;
   const bool mixes = loss.unknown && way.options.accepted.contains("log-foreign");
   return std::tuple(mixes, loss.unknown, loss.pages, loss.records, loss.entries - loss.chosen,
                     loss.diverged ? loss.writes : 0, loss.skipped, loss.unproven, loss.v2_keys);
@@ -361,7 +361,8 @@ void Explain(const Findings& findings, Advice& advice) {
     reasons.emplace_back(
         "the WAL is complete from entry 1, so etcd can rebuild the database from it");
   } else if (force.possible()) {
-    reasons.push_back("the force-new-cluster strategy would lose more: " + Describe(force.loss));
+    reasons.push_back("the force-new-cluster strategy would lose more: " +
+                      Describe(force.facts->loss));
   } else {
     reasons.push_back(force.error->message);
     reasons.push_back(*advice.recommended == kKeepIds
@@ -394,7 +395,7 @@ Result<Plan> MakePlan(const FileView& data, const Findings& findings, const Plan
     ASSIGN_OR_RETURN(Plan plan, PlanAmended(files, findings, options));
     if (plan.strategy != Strategy::kRebuild) PromiseState(findings, plan);
     RETURN_IF_ERROR(MendFreePages(findings, plan));
-    RETURN_IF_ERROR(SummarizeLoss(files, findings, plan));
+    RETURN_IF_ERROR(CountLoss(files, findings, plan));
     RETURN_IF_ERROR(NeedAcceptedLoss(findings, options, plan));
     plan.fingerprint = edit::Fingerprint(plan.edits);
     return plan;
@@ -500,7 +501,7 @@ Result<RehearsedPlan> Rehearse(const FileView& data, const Findings& before, Pla
   ASSIGN_OR_RETURN(const Advice advice, Advise(data, before, base, /*all=*/true));
   if (advice.recommended) {
     const Alternative& way = advice.alternatives[*advice.recommended];
-    error.hint = Offer("[use {} instead (loses {})]", way.flags, Describe(way.loss));
+    error.hint = Offer("[use {} instead (loses {})]", way.flags, SummarizeLoss(*way.facts));
     error.retry = way.retry;
   }
   return Fail(std::move(error));

@@ -11,6 +11,7 @@
 #include "rescue/etcd/inspect/startup_simulator.h"
 #include "rescue/etcd/mvcc/bump.h"
 #include "rescue/etcd/mvcc/key_prefix.h"
+#include "rescue/etcd/plan/facts.h"
 #include "rescue/etcd/plan/promise.h"
 
 namespace rescue::edit {
@@ -147,6 +148,7 @@ struct WalChange {
   std::optional<std::uint64_t> drops_entries_after;  // Entries above this index are not kept.
   // New data for entries that the database has not applied, by index. Renumbering comes after this.
   std::map<std::uint64_t, Bytes> replaced_entries;
+  std::uint64_t rejected_requests = 0;  // of these, the ones that an alarm had blocked
   Renumbering renumbering;
   std::uint64_t rewritten_from = 0;  // the first entry that kForceNewCluster renumbers, or 0
   bool bumps_term = false;
@@ -160,11 +162,14 @@ struct DatabaseChange {
   bool misleads_clients = false;
   std::uint64_t backend_pages = 0;  // the number of writes to the file, with its meta page
   bool refuses_writes = false;      // The NOSPACE alarm is or was set, and no space is freed.
+  std::vector<Alarm> cleared_alarms;
   std::optional<CompactionSummary> compaction;
 };
 
-struct Plan : Promise {
-  Strategy strategy = Strategy::kForceNewCluster;
+struct Plan {
+  Plan(Strategy chosen, PlanFacts stated) : strategy(chosen), facts(std::move(stated)) {}
+
+  Strategy strategy;
   edit::EditList edits;     // empty: nothing to do
   std::string fingerprint;  // of the edits
   // Makes what is too long for a plan (edit::BuildDirectory); null when nothing is. In the
@@ -175,6 +180,9 @@ struct Plan : Promise {
   ClusterChange cluster;
   WalChange wal;
   DatabaseChange database;
+
+  PlanFacts facts;
+  PromisedState state;
 
   // One line each, for people.
   std::vector<Prose> warnings;
@@ -236,11 +244,10 @@ Status VerifyBackend(const Findings& findings);
 
 struct Alternative {
   PlanOptions options;
-  Prose flags;                 // of the command line: "--strategy restore --keep-ids"
-  std::optional<Error> error;  // why it cannot be done at all
-  Loss loss;
-  std::vector<Prose> lost;        // one line each
-  bool needs_acceptance = false;  // the flags hold an --accept-... that the operator did not give
+  Prose flags;                     // of the command line: "--strategy restore --keep-ids"
+  std::optional<Error> error;      // why it cannot be done at all
+  std::optional<PlanFacts> facts;  // of its plan, if there is one
+  bool needs_acceptance = false;   // the flags hold an --accept-... that the operator did not give
   std::vector<CommandOption> retry = {};  // `flags` as values
 
   bool possible() const { return !error; }
@@ -263,9 +270,5 @@ struct Advice {
 // An error only when the data cannot be read.
 Result<Advice> Advise(const FileView& data, const Findings& findings, const PlanOptions& base,
                       bool all = false);
-
-// "nothing that reached this disk", "up to 12 writes to 7 keys", "at least 3 writes to 2 or more
-// keys".
-std::string Describe(const Loss& loss);
 
 }  // namespace rescue::etcd

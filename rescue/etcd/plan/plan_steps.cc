@@ -21,19 +21,6 @@ Bytes EncodeAlarmKey(const Alarm& alarm) {
   return TextBytes(encoded);
 }
 
-// "cp-0 and cp-2"; of many, or of one without a name, how many.
-std::string NamesOf(const std::vector<raftlog::Member>& members) {
-  constexpr std::size_t kMostNamed = 3;
-  std::vector<std::string> names;
-  for (const raftlog::Member& member : raftlog::SortedByName(members)) {
-    if (member.name.empty() || members.size() > kMostNamed) {
-      return Plural(members.size(), "another member", "the other # members");
-    }
-    names.push_back(Printable(member.name, 40));
-  }
-  return JoinWithAnd(names);
-}
-
 bool HasCleanEnd(const Findings& findings) {
   return findings.log->end.kind == raftlog::LogEndKind::kClean ||
          findings.lacks_only_applied_entries;
@@ -64,7 +51,9 @@ Result<bool> PredatesBump(const FileView& data, const Findings& findings) {
 
 Result<bool> ClientsMayKnowMore(const FileView& data, const Findings& findings, const Plan& plan) {
   // Dropping entries that write nothing changes no revision.
-  if (plan.loss != Loss{.entries = plan.loss.chosen, .chosen = plan.loss.chosen}) return true;
+  Loss harmless = Loss::Nothing();
+  harmless.entries = harmless.chosen = plan.facts.loss.chosen;
+  if (plan.facts.loss != harmless) return true;
   // A single-member cluster has already settled which writes count.
   if (SimulateBoot(findings, RuleFor(findings)).leads_alone) return false;
   if (!HasAllThatWasAcknowledged(findings)) return true;
@@ -180,41 +169,22 @@ Status NeedKnownVersion(const Findings& findings, const PlanOptions& options) {
                   findings.Release(), first / 1000, first % 1000, last / 1000, last % 1000));
 }
 
-void ExplainNoLoss(const Findings& findings, Plan& plan) {
-  Prose& lost = plan.lost.emplace_back();
-  const bool has_all = HasAllThatWasAcknowledged(findings);
-  if (has_all && findings.LedAloneFrom() == 0) {
-    lost = plan.at_risk =
-        "nothing: as far back as the WAL goes, no write was acknowledged without this member";
-  } else if (has_all) {
-    lost = plan.at_risk = fmt::format(
-        "nothing since WAL entry {}, at which this member was forced to become a single-member "
-        "cluster. Earlier writes that reached only other members are lost",
-        findings.LedAloneFrom());
-  } else if (findings.log && !HasCleanEnd(findings)) {
-    lost =
-        "nothing readable is lost, but the WAL ends with an incomplete record. If this disk lost "
-        "synced data in a power cut, acknowledged writes are missing; their number is unknown";
-    plan.at_risk =
-        "the WAL ends with an incomplete record; if this disk lost synced data in a power cut, an "
-        "unknown number of acknowledged writes are lost";
-  } else if (IsDoubtful(findings)) {
-    plan.at_risk = "it could not be verified that this WAL belongs to this database";
-    if (findings.tail.may_write > 0)
-      plan.at_risk += fmt::format("; if it does not, up to {} may be lost",
-                                  Plural(findings.tail.may_write, "# write", "# writes"));
-    lost = "no loss is known, but " + plan.at_risk;
-  } else {
-    const auto others = OthersThatCouldGoOn(findings);
-    const std::string names = others ? NamesOf(*others) : "other members";
-    plan.at_risk = fmt::format("an unknown number of writes that reached only {}", names);
-    plan.is_risk_on_others = true;
-    lost = fmt::format(
-        "nothing on this disk is lost, but writes that reached only {} are at risk; their number "
-        "cannot "
-        "be known here. {}",
-        names, findings.LastSign());
-  }
+Risk AssessRisk(const Findings& findings) {
+  using enum Risk::Others;
+  const auto others = OthersThatCouldGoOn(findings);
+  Risk risk(!others ? kNoneKnown : others->empty() ? kHaveNoMore : kMayHaveMore);
+  if (others) risk.voters = *others;
+  risk.alone_since = findings.LedAloneFrom();
+  risk.has_torn_end = findings.log && !HasCleanEnd(findings);
+  if (IsDoubtful(findings)) risk.unverified_writes = findings.tail.may_write;
+  risk.last_sign = findings.LastSign();
+  return risk;
+}
+
+void MarkUnchanged(Plan& plan) {
+  plan.wal.commit_after = plan.wal.commit_before;
+  plan.facts.kept.source = Kept::Source::kUnchanged;
+  plan.facts.risk = Risk(Risk::Others::kHaveNoMore);
 }
 
 Status NeedBackend(const Findings& findings, Strategy strategy) {
@@ -242,7 +212,8 @@ void AddDatabaseState(const Findings& findings, Plan& plan, bolt::TransactionReq
   AddDatabaseLoss(findings, plan);
   if (!findings.check) return;
   // Free pages may hold what is left of lost keys, so they are not overwritten.
-  if (plan.loss.none() && findings.amends.empty()) request.free_runs = findings.check->free_runs;
+  if (plan.facts.loss.none() && findings.amends.empty())
+    request.free_runs = findings.check->free_runs;
   // After a recovery, only the freelist can be invalid. Every commit leaves it out.
   if (findings.check->clean()) return;
   request.drops_freelist = true;
@@ -300,11 +271,6 @@ Status AddRaise(const FileView& data, const Findings& findings, const PlanOption
   const ByteView key = ByteView(encoded).first(kRevisionSize);
   SetKey(request, kKeyBucket, key, ByteView());
   if (compacts) SetKey(request, "meta", AsBytes("scheduledCompactRev"), key);
-  plan.kept.push_back(fmt::format(
-      "every key and its revision numbers are kept; new writes start after revision {} instead of "
-      "{}{}",
-      plan.database.revision_after, latest,
-      compacts ? ", and older revisions are marked compacted so that clients resync" : ""));
   return {};
 }
 
@@ -327,9 +293,7 @@ void AddAlarmChanges(const Findings& findings, const PlanOptions& options, bool 
   for (const auto& alarm : findings.backend->alarms) {
     if (!clears(alarm)) continue;
     SetKey(request, "alarm", EncodeAlarmKey(alarm), std::nullopt);
-    plan.kept.push_back(fmt::format("availability: the {} alarm of member {} is cleared",
-                                    alarm.type == AlarmType::kNoSpace ? "NOSPACE" : "CORRUPT",
-                                    Hex16(alarm.member_id)));
+    plan.database.cleared_alarms.push_back(alarm);
   }
 }
 
@@ -414,7 +378,7 @@ Status NeedFree(const FileView& data, std::string_view path) {
 }
 
 std::uint64_t ChooseEnd(const Findings& findings, CommitLimit limit, Loss& loss,
-                        std::vector<Prose>& lost) {
+                        std::vector<LossCause>& causes) {
   const std::uint64_t last = findings.LastIndex();
   if (limit == CommitLimit::kLogEnd) return last;
   const std::uint64_t known =
@@ -422,11 +386,7 @@ std::uint64_t ChooseEnd(const Findings& findings, CommitLimit limit, Loss& loss,
                                findings.recovery.applied_index}));
   loss.entries = loss.chosen = last - known;
   loss.revisions = findings.tail.WritesAfter(known);
-  if (last > known) {
-    lost.push_back(Offer(
-        "{} above the last known commit index {} {} dropped, as requested[ with <--commit> known]",
-        Plural(last - known, "# entry", "# entries"), known, Plural(last - known, "is", "are")));
-  }
+  if (last > known) causes.push_back({LossCause::Kind::kAboveCommit, last - known, known});
   return known;
 }
 
@@ -462,12 +422,6 @@ void ExplainState(const Findings& findings, const PlanOptions& options, Plan& pl
     plan.AddLastingWarning(
         Offer("the CORRUPT alarm stays set and blocks all requests: [add <--clear-alarms>, or ]run "
               "`etcdctl alarm disarm` after etcd starts"));
-  }
-  // In the same breath, so that "nothing" stays what a plan without losses says.
-  const bool is_bumped =
-      plan.database.lists_again && plan.database.revision_after > plan.database.revision_before;
-  if ((is_bumped || options.compact) && plan.loss.none() && !plan.lost.empty()) {
-    plan.lost.back() += ". Previous revisions of keys can no longer be read";
   }
   if (!findings.DowngradeTarget().empty())
     plan.warnings.push_back(DescribeDowngrade(findings, plan));

@@ -66,10 +66,12 @@ Status NeedFree(const FileView& data, std::string_view path);
 
 // Up to which entry the log counts; notes what is dropped.
 std::uint64_t ChooseEnd(const Findings& findings, CommitLimit limit, Loss& loss,
-                        std::vector<Prose>& lost);
+                        std::vector<LossCause>& causes);
 
-// Sets `lost` and `at_risk` of a plan that drops nothing.
-void ExplainNoLoss(const Findings& findings, Plan& plan);
+// The risk does not depend on the strategy, or on what it loses.
+Risk AssessRisk(const Findings& findings);
+// For a member that already is what the plan would make of it.
+void MarkUnchanged(Plan& plan);
 // The cluster and this node have the target version of a downgrade, and only the leader has not ended
 // it yet. A newer etcd would upgrade the cluster again if the downgrade were ended.
 // The leader checks the members' versions every 5 s, and permanently refuses a member that was added

@@ -132,21 +132,6 @@ edit::EditList BehindGuard(edit::EditList edits, const std::string& segment) {
   return edits;
 }
 
-void Explain(const Findings& findings, const std::string& aside, Plan& plan) {
-  std::uint64_t bytes = 0;
-  for (const auto& entry : findings.log->entries) bytes += entry.data_size;
-  plan.kept = {
-      fmt::format("cluster ID {} and member ID {}", Hex16(plan.cluster.id),
-                  Hex16(plan.cluster.survivor.id)),
-      fmt::format("every write: the WAL is complete, and etcd rebuilds the database from its {} "
-                  "({}) at startup",
-                  Plural(findings.log->entries.size(), "# entry", "# entries"), FormatSize(bytes))};
-  if (!aside.empty()) {
-    plan.kept.push_back(
-        fmt::format("the old database, in {} (remove it once the cluster is healthy)", aside));
-  }
-}
-
 // As this strategy leaves it, and no etcd was started since: there is nothing to do, or little.
 bool WasRebuilt(const Findings& findings, const PlanOptions& options) {
   if (!findings.backend) return false;
@@ -182,15 +167,13 @@ Status AddDivergedWrites(const FileView& data, const Findings& findings, Plan& p
   }
   // A single one is a corrupt record.
   if (own < 2) return {};
-  plan.loss.diverged = true;
-  plan.loss.records = own;
-  plan.loss.is_unbounded = !alignment->has_all_revisions ||
-                           newest.size() < alignment->revisions.size() ||
-                           findings.backend->compacted > 0;
-  plan.affected_keys = std::move(keys);
-  plan.lost = {fmt::format("{} of the newest {} of the database {} not in the WAL", own,
-                           Plural(newest.size(), "# revision", "# revisions"),
-                           Plural(own, "is", "are"))};
+  plan.facts.loss.diverged = true;
+  plan.facts.loss.records = own;
+  plan.facts.loss.is_unbounded = !alignment->has_all_revisions ||
+                                 newest.size() < alignment->revisions.size() ||
+                                 findings.backend->compacted > 0;
+  plan.facts.affected_keys = std::move(keys);
+  plan.facts.causes.push_back({LossCause::Kind::kUnloggedRevisions, own});
   return {};
 }
 
@@ -282,8 +265,8 @@ Result<Plan> PlanRebuild(const FileView& data, const Findings& findings, const P
       (was_raised ? plan.database.revision_before % kRevisionUnit : plan.database.revision_before) +
       raised_by;
   RETURN_IF_ERROR(AddDivergedWrites(data, findings, plan));
-  if (plan.loss.none() && plan.lost.empty()) ExplainNoLoss(unapplied, plan);
-  Explain(findings, emptied.aside, plan);
+  plan.facts.kept = {.source = Kept::Source::kWal, .old_files = emptied.aside};
+  plan.facts.risk = AssessRisk(unapplied);
   if (!doubt.empty()) plan.warnings.push_back(doubt);
   return plan;
 }

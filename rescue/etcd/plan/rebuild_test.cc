@@ -8,6 +8,7 @@
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/mvcc/key_listing.h"
 #include "rescue/etcd/mvcc/keyspace.h"
+#include "rescue/etcd/plan/plan_text.h"
 #include "rescue/etcd/plan/strategies.h"
 #include "rescue/etcd/raftlog/continuation.h"
 #include "tests/support/fixtures.h"
@@ -39,7 +40,7 @@ TEST_CASE("ALostBackendComesOutOfAWholeLog") {
   CHECK(plan->database.misleads_clients);
   const auto rehearsed = Rehearse(*files, findings, *plan);
   if (!rehearsed) FAIL(rehearsed.error().message);
-  CHECK(plan->loss.none());
+  CHECK(plan->facts.loss.none());
   CHECK(plan->cluster.survivor.id == whole.log->metadata.node_id);
   CHECK(plan->cluster.id == whole.log->metadata.cluster_id);
   // Every entry is there to be applied, from the first one on, and nothing lets etcd skip any.
@@ -98,7 +99,7 @@ TEST_CASE("AllRevisionsOfABackendThatIsMadeAnewAreRaised") {
   const auto plan = MakePlan(*files, findings, Rebuild());
   if (!plan) FAIL(plan.error().message);
   CHECK(plan->database.lists_again);
-  CHECK(plan->lost.front().text().starts_with("nothing on this disk is lost"));
+  CHECK(ListLost(plan->facts).front().text().starts_with("nothing on this disk is lost"));
   const auto rehearsed = Rehearse(*files, findings, *plan);
   if (!rehearsed) FAIL(rehearsed.error().message);
   const Findings& after = rehearsed->after();
@@ -267,7 +268,7 @@ TEST_CASE("AFutureRevisionThatAClientNamesDoesNotBlockTheRebuild") {
                                             GuardOf(700'000), GuardOf(700'000)});
   const auto plan = member.Rebuilt();
   if (!plan) FAIL(plan.error().message);
-  CHECK(plan->loss.none());
+  CHECK(plan->facts.loss.none());
   CHECK(plan->warnings.back().text().contains("refers to revision 500000"));
 }
 

@@ -1,6 +1,7 @@
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/etcd/plan/compaction.h"
+#include "rescue/etcd/plan/loss.h"
 #include "rescue/etcd/plan/new_member.h"
 #include "rescue/etcd/plan/strategies.h"
 
@@ -169,22 +170,8 @@ bool NothingToRestore(const Findings& findings, const PlanOptions& options,
   return SimulateNextStart(findings).leads_alone;
 }
 
-void Explain(const Findings& findings, const PlanOptions& options, const CarriedTail& carried,
-             Plan& plan) {
-  plan.kept.push_back(
-      fmt::format("all keys in the database, at revision {} (WAL entries applied up to index {})",
-                  findings.backend->latest.main, findings.ConsistentIndex()));
-  if (plan.wal.carried_entries > 0) {
-    plan.kept.push_back(
-        fmt::format("{} (up to {}), which {} copied to the new WAL",
-                    Plural(plan.wal.carried_entries, "# newer WAL entry", "# newer WAL entries"),
-                    Plural(findings.tail.may_write, "# revision", "# revisions"),
-                    Plural(plan.wal.carried_entries, "is", "are")));
-  }
-  if (options.keep_ids) {
-    plan.kept.push_back(fmt::format("cluster ID {} and member ID {}", Hex16(plan.cluster.id),
-                                    Hex16(plan.cluster.survivor.id)));
-  } else {
+void WarnOfNewMember(const PlanOptions& options, const CarriedTail& carried, Plan& plan) {
+  if (!options.keep_ids) {
     plan.warnings.push_back(
         fmt::format("the restore sets a new cluster ID {} and member ID {} (cluster token {}), so "
                     "the old members cannot rejoin with their data",
@@ -201,7 +188,6 @@ void Explain(const Findings& findings, const PlanOptions& options, const Carried
     plan.warnings.emplace_back(
         "the survivor's name is unknown; etcd sets it from its --name flag at startup");
   }
-  if (plan.loss.none()) ExplainNoLoss(findings, plan);
 }
 
 // Who the new member is, before anything is made of it.
@@ -229,8 +215,8 @@ Result<Named> NameMember(const Findings& findings, const PlanOptions& options) {
 }
 
 Plan FormerMember(const Findings& findings, const Named& named) {
-  Plan plan;
-  plan.strategy = Strategy::kRestore;
+  Plan plan(Strategy::kRestore, {{Kept::Source::kDatabase}, Loss::Nothing(), AssessRisk(findings)});
+  plan.facts.risk.AddListedMembers(named.identity.others);
   plan.cluster.former_id = named.identity.cluster_id;
   plan.cluster.former_member_id = named.identity.self.id;
   plan.cluster.survivor = named.self;
@@ -241,9 +227,8 @@ Plan FormerMember(const Findings& findings, const Named& named) {
 Result<NewMember> MakeMember(const FileView& data, const Findings& findings,
                              const PlanOptions& options, const Named& named) {
   const auto& [identity, self, ids] = named;
-  NewMember member;
+  NewMember member(FormerMember(findings, named));
   Plan& plan = member.plan;
-  plan = FormerMember(findings, named);
   plan.cluster.survivor.id = ids.node_id;
   plan.cluster.id = ids.cluster_id;
   plan.cluster.token = options.keep_ids ? "" : options.token;
@@ -263,8 +248,8 @@ Result<NewMember> MakeMember(const FileView& data, const Findings& findings,
   const CarriedTail carried = FindTail(findings, carry);
   member.through = carried.through;
   member.tail_bytes = carried.bytes;
-  plan.loss = carried.loss;
-  plan.lost = carried.lost;
+  plan.facts.loss = carried.loss;
+  plan.facts.causes = carried.causes;
   if (LogIsForeign(findings)) {
     plan.wal.drops_entries_after = 0;
   } else if (carried.through < findings.LastIndex()) {
@@ -279,11 +264,7 @@ Result<NewMember> MakeMember(const FileView& data, const Findings& findings,
   plan.wal.carried_entries = plan.wal.tail_entries = carried.entries;
   plan.wal.commit_after = base.index + carried.entries;
   if (findings.log) plan.wal.cut_bytes = findings.log->end.cut_bytes();
-  if (findings.HasV2Keys()) {
-    plan.loss.v2_keys = true;
-    plan.lost.emplace_back(
-        "keys and users of the v2 API, which are not copied to the new .snap file");
-  }
+  AddV2Loss(findings, plan.facts);
 
   ASSIGN_OR_RETURN(const auto tail,
                    BeginCompaction(data, findings, options, carried.through, plan));
@@ -311,7 +292,7 @@ Result<NewMember> MakeMember(const FileView& data, const Findings& findings,
   // The new WAL begins after the alarm, unless the database keeps that.
   if (tail.needs_alarm) AppendRequests(DisarmRequests(tail), member);
   AppendRequests(CompactionRequests(tail, plan.database.revision_after), member);
-  Explain(findings, options, carried, plan);
+  WarnOfNewMember(options, carried, plan);
   ExplainState(findings, options, plan);
   return member;
 }
@@ -347,9 +328,8 @@ Result<Plan> PlanRestore(const FileView& data, const Findings& findings,
       (options.keep_ids || options.token_is_random || has_ids)) {
     Plan plan = FormerMember(findings, named);
     plan.cluster.id = named.identity.cluster_id;
-    plan.wal.commit_after = plan.wal.commit_before;
     plan.database.revision_before = plan.database.revision_after = findings.backend->latest.main;
-    plan.kept.emplace_back("everything: the survivor is already the only member");
+    MarkUnchanged(plan);
     return plan;
   }
   ASSIGN_OR_RETURN(NewMember member, MakeMember(data, findings, options, named));

@@ -82,7 +82,7 @@ TEST_CASE("RestoreInPlaceGivesASingleMemberOfANewCluster") {
   CHECK(plan.cluster.id != plan.cluster.former_id);
   CHECK(restored.findings.log->metadata == raftlog::Metadata{id, plan.cluster.id});
   CHECK(plan.wal.carried_entries == survivor.findings.tail.entries);
-  CHECK(plan.loss.none());
+  CHECK(plan.facts.loss.none());
 
   // The new log leads on from where the backend is, to where the old one ended.
   const Findings& after = restored.findings;
@@ -301,7 +301,7 @@ TEST_CASE("CommitKnownDropsWhatNobodyKnewToBeCommitted") {
     options.strategy = strategy;
     options.token = strategy == Strategy::kRestore ? "t" : "";
     const auto restored = Rehearsed(survivor, options);
-    CHECK(restored.plan.loss.chosen == 2);
+    CHECK(restored.plan.facts.loss.chosen == 2);
     const std::uint64_t known = survivor.findings.CommitIndex();
     const auto* dropped = survivor.findings.log->Find(known + 1);
     const auto* now = restored.findings.log->Find(known + 1);

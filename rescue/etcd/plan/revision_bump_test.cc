@@ -6,6 +6,7 @@
 #include "rescue/common/edit/overlay.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/plan/plan.h"
+#include "rescue/etcd/plan/plan_text.h"
 #include "rescue/etcd/plan/wal_tail.h"
 #include "rescue/etcd/raftlog/continuation.h"
 #include "tests/support/fixtures.h"
@@ -56,7 +57,7 @@ TEST_CASE("WhereOthersMayHaveAcknowledgedMoreEveryClientListsAgain", "[exhaustiv
   const auto raised = Rehearsed(*survivor.files, survivor.findings, options);
   CHECK(raised.plan.database.lists_again);
   CHECK_FALSE(raised.plan.database.misleads_clients);
-  CHECK(raised.plan.lost.back().text().contains("can no longer be read"));
+  CHECK(ListKept(raised.plan).back().text().contains("can no longer be read"));
   CHECK(raised.findings.backend->latest == Revision{latest + kRevisionUnit, 0});
   CHECK(raised.findings.backend->compacted == latest + kRevisionUnit);
   CHECK(raised.findings.backend->raised_from == latest);
@@ -92,7 +93,7 @@ TEST_CASE("OfTwoMembersNoneCanHaveAcknowledgedMoreThanTheOther") {
   CHECK(raised.plan.database.revision_after == raised.plan.database.revision_before);
   CHECK_FALSE(raised.plan.database.lists_again);
   CHECK_FALSE(raised.plan.database.misleads_clients);
-  CHECK(raised.plan.lost ==
+  CHECK(ListLost(raised.plan.facts) ==
         std::vector<Prose>{"nothing: as far back as the WAL goes, no write was acknowledged "
                            "without this member"});
 }

@@ -79,7 +79,7 @@ TEST_CASE("AnOutdatedDatabaseIsBumpedOnlyIfClientsMayKnowMore") {
   }
   survivor.MoveSnapshotAheadOfDatabase();
   const Plan plan = survivor.PlanWith(Strategy::kRestore);
-  CHECK(plan.loss.none());
+  CHECK(plan.facts.loss.none());
   CHECK(plan.database.lists_again == needs_bump);
   CHECK((plan.database.revision_after > plan.database.revision_before) == needs_bump);
 }
@@ -101,7 +101,7 @@ TEST_CASE("AnEntryThatWritesNothingIsNotCountedAsAWrite") {
   survivor.AppendUncommittedPut();
   CHECK(survivor.WarningOfElection().starts_with("1 write was"));
   for (const Strategy strategy : {Strategy::kForceNewCluster, Strategy::kRestore}) {
-    const Loss loss = survivor.PlanWith(strategy, CommitLimit::kKnown).loss;
+    const Loss loss = survivor.PlanWith(strategy, CommitLimit::kKnown).facts.loss;
     CHECK(loss.entries == 3);
     CHECK(loss.revisions == 1);
   }

@@ -176,7 +176,7 @@ TEST_CASE("EverySurvivorIsPlannedAndRehearsedToLeadAlone") {
   const auto again = MakePlanOn(*data, plan->edits, PlanOptions{});
   REQUIRE(again);
   CHECK(again->nothing_to_do());
-  CHECK_FALSE(again->kept.empty());
+  CHECK(again->facts.kept.source == Kept::Source::kUnchanged);
 }
 
 TEST_CASE("KeepsEntriesThatLiveOnlyInTheLog") {

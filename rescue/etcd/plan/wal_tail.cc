@@ -30,6 +30,7 @@ std::uint64_t LastEntryAfterEnd(const Findings& findings) {
 }
 
 void NoteLossWithoutLog(const Findings& findings, const std::string& reason, CarriedTail& carried) {
+  using enum LossCause::Kind;
   const std::uint64_t ci = findings.ConsistentIndex();
   std::uint64_t last = std::max(findings.LastIndex(), findings.CommitIndex());
   if (findings.log) last = std::max(last, LastEntryAfterEnd(findings));
@@ -38,30 +39,16 @@ void NoteLossWithoutLog(const Findings& findings, const std::string& reason, Car
     carried.loss.entries = last - ci;
     // Each entry that cannot be read may be a write.
     carried.loss.revisions = last - ci - findings.tail.entries + findings.tail.WritesAfter(ci);
-    carried.lost.push_back(fmt::format("{} after entry {}, because {}",
-                                       Plural(last - ci, "# entry", "# entries"), ci, reason));
+    carried.causes.push_back({kUnusableEntries, last - ci, ci, reason});
     return;
   }
-  carried.loss.unknown = true;
+  carried.loss = Loss::Unknown();
   if (foreign) {
-    carried.lost.push_back(fmt::format(
-        "up to {} only in the WAL {} lost, because the WAL and the database have diverged",
-        Plural(findings.log->entries.size(), "# entry that exists", "# entries that exist"),
-        Plural(findings.log->entries.size(), "is", "are")));
-  } else if (findings.log && !IsWalOlder(findings)) {
-    carried.lost.push_back(
-        fmt::format("an unknown number of writes after entry {} are lost, because {}", ci, reason));
+    carried.causes.push_back({kForeignWal, findings.log->entries.size()});
   } else if (findings.log) {
-    carried.lost.push_back(
-        fmt::format("an unknown number of writes after entry {} are lost, because the WAL is older "
-                    "than the database: the files were copied while etcd was running, the disk "
-                    "lost synced data, or etcd keeps its WAL elsewhere (--wal-dir)",
-                    ci));
+    carried.causes.push_back({IsWalOlder(findings) ? kOlderWal : kUncountedEntries, 0, ci, reason});
   } else {
-    carried.lost.push_back(
-        fmt::format("writes that etcd had not yet committed to the database (up to 100 ms or "
-                    "10,000 writes) are lost, because {}",
-                    reason));
+    carried.causes.push_back({kMissingWal});
   }
 }
 
@@ -73,13 +60,13 @@ void NoteDamagedEnd(const Findings& findings, CarriedTail& carried) {
   if (known > last) {
     carried.loss.entries += known - last;
     carried.loss.revisions += known - last;
-    carried.lost.push_back(
-        fmt::format("entries {} to {}: {}", last + 1, known,
-                    tail.reason.empty() ? "the WAL ends before these entries" : tail.reason));
+    carried.causes.push_back(
+        {LossCause::Kind::kUnusableEntries, known - last, last,
+         tail.reason.empty() ? "the WAL ends before these entries" : tail.reason});
   } else if (tail.kind == raftlog::LogEndKind::kDamaged && !findings.lacks_only_applied_entries) {
     carried.loss.entries += 1;
     carried.loss.unknown = true;
-    carried.lost.push_back(fmt::format("at least one entry after {}: {}", last, tail.reason));
+    carried.causes.push_back({LossCause::Kind::kUncountedEntries, 0, last, tail.reason});
   }
 }
 
@@ -96,14 +83,14 @@ bool MustBeEmptied(const raftlog::Entry& entry, const CarryOptions& options) {
 }  // namespace
 
 CarriedTail FindTail(const Findings& findings, const CarryOptions& options) {
-  CarriedTail carried;
+  CarriedTail carried{.loss = Loss::Nothing()};
   const std::uint64_t ci = findings.ConsistentIndex();
   carried.through = ci;
   if (const std::string reason = WhyNotCarried(findings); !reason.empty()) {
     NoteLossWithoutLog(findings, reason, carried);
     return carried;
   }
-  carried.through = std::max(ChooseEnd(findings, options.commit, carried.loss, carried.lost), ci);
+  carried.through = std::max(ChooseEnd(findings, options.commit, carried.loss, carried.causes), ci);
   NoteDamagedEnd(findings, carried);
   const auto is_carried = [&](const auto& at) {
     return at.index > ci && at.index <= carried.through;

@@ -35,7 +35,7 @@ struct CarriedTail {
   std::uint64_t bytes = 0;
   std::uint64_t emptied = 0;  // of the entries, those whose content is taken out
   Loss loss;
-  std::vector<Prose> lost;  // one line each
+  std::vector<LossCause> causes = {};
 };
 // Without a usable log nothing is carried, and the loss says so.
 CarriedTail FindTail(const Findings& findings, const CarryOptions& options);

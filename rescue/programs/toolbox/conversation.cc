@@ -19,6 +19,7 @@
 #include "rescue/programs/toolbox/new_machine.h"
 #include "rescue/programs/toolbox/whole_command.h"
 #include "rescue/repair/report/diagnosis_text.h"
+#include "rescue/repair/report/plan_summary.h"
 #include "rescue/repair/report/report.h"
 #include "rescue/repair/report/steps_text.h"
 
@@ -88,6 +89,7 @@ Status AskForWord(const session::Request& request, const session::Outcome& outco
 void SayWorstCases(session::Request request, Console& out) {
   const std::set<std::string> accepted = request.change.options.accepted;
   for (const auto& option : session::AllOptions()) {
+    if (option.name == "accept-loss") continue;  // The plan has stated that loss itself.
     if (option.worst_case.empty() || session::OptionText(option.slot(request)) != "yes") continue;
     out.Line(fmt::format("--{}: at worst, {}", option.name, option.worst_case));
   }
@@ -181,7 +183,10 @@ std::vector<report::AnswerLine> Show(const std::vector<WholeCommand>& commands, 
   };
   for (const WholeCommand& command : commands) {
     for (const std::string& text : command.also) say_once("also", text);
-    for (const std::string& text : command.lost) say_once("lost", text);
+    if (command.planned && !command.planned->plan->facts.loss.none()) {
+      for (const report::AnswerLine& line : report::FactLines(command.planned->plan->facts))
+        say_once(line.label.c_str(), line.text);
+    }
     if (!command.first) continue;
     say_once("also", command.first->message);
     if (!command.first->hint.empty())
@@ -404,7 +409,7 @@ int Conversation::SayPlanThatNeedsConsent(const Error& refusal) {
        "nothing was written. If neither another member nor a backup has better data, "
        "this command gives your consent:"}};
   command.also.clear();
-  command.lost.clear();
+  command.planned.reset();
   // A plan is saved only once it has the consent.
   std::ranges::move(Show({command}, words_.out.empty() ? "apply" : "plan",
                          plans || asks_ ? "" : " --yes", words_),

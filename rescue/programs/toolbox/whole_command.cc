@@ -182,9 +182,6 @@ class Search {
     Outcome outcome;
     const Status planned = session::Run(attempt.request, silent, outcome);
     if (planned || planned.error().code == kNotUnlocked) {
-      if (planned && !outcome.plan->loss.none()) {
-        attempt.command.lost = outcome.plan->lost;
-      }
       if (planned) attempt.command.planned = std::make_shared<const Outcome>(std::move(outcome));
       found.push_back(std::move(attempt.command));
       return;

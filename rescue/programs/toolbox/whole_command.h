@@ -13,7 +13,6 @@ struct WholeCommand {
   bool overrides = false;
   bool accepts_loss = false;
   std::vector<std::string> also;  // the messages of the later refusals that the options resolve
-  std::vector<Prose> lost;        // what the resulting plan loses
   std::optional<Error> first;     // an obstacle that no option removes, such as a running etcd
   std::shared_ptr<const session::Outcome> planned;  // of `plan` with the options, if that succeeds
 };

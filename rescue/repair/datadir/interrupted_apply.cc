@@ -89,8 +89,10 @@ Result<etcd::Plan> PlanNames(const FileView& data, const edit::EditList& names) 
     return Fail(ErrorKind::kVerificationFailed, "membership-disagrees",
                 "the database does not contain the new membership");
   }
-  etcd::Plan plan;
-  plan.strategy = etcd::Strategy::kRestore;
+  // The interrupted restore has stated its own loss and risk. The renames add none.
+  etcd::Plan plan(etcd::Strategy::kRestore, {{etcd::Kept::Source::kInterruptedRestore},
+                                             etcd::Loss::Nothing(),
+                                             etcd::Risk(etcd::Risk::Others::kHaveNoMore)});
   plan.edits = names;
   plan.fingerprint = edit::Fingerprint(names);
   plan.cluster.survivor = verdict.state.store.members.at(verdict.self);
@@ -98,8 +100,6 @@ Result<etcd::Plan> PlanNames(const FileView& data, const edit::EditList& names) 
   plan.cluster.id = plan.cluster.former_id = findings.log->metadata.cluster_id;
   plan.wal.commit_before = plan.wal.commit_after = findings.CommitIndex();
   plan.database.revision_before = plan.database.revision_after = findings.backend->latest.main;
-  plan.kept.emplace_back(
-      "all data: the interrupted restore wrote everything, and only some file renames remain");
   plan.warnings.emplace_back("this plan only finishes the interrupted restore");
   return plan;
 }

@@ -1,6 +1,7 @@
 #include "rescue/repair/observe/repair.h"
 
 #include "rescue/etcd/inspect/identity.h"
+#include "rescue/etcd/plan/plan_text.h"
 #include "rescue/repair/datadir/rescue_records.h"
 
 namespace rescue::observe {
@@ -56,9 +57,9 @@ causes::Repair AssessRepair(const datadir::Target& target, const etcd::Findings&
   const etcd::Alternative& way = advice->alternatives[*advice->recommended];
   const etcd::PlanOptions& options = way.options;
   summary.is_beyond_repair = false;
-  summary.repair_loss = CountGaps(findings, way.loss);
+  summary.repair_loss = CountGaps(findings, way.facts->loss);
   causes::Repair repair{.is_possible = Fact::Yes()};
-  if (!way.loss.none()) repair.loss = etcd::Describe(way.loss);
+  if (!way.facts->loss.none()) repair.loss = etcd::Describe(way.facts->loss);
   repair.needs_stopped_etcd = options.strategy != etcd::Strategy::kForceNewCluster;
   if (repair.needs_stopped_etcd) {
     repair.options.push_back({"--strategy", std::string(etcd::Name(options.strategy))});

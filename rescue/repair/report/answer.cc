@@ -187,7 +187,7 @@ void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& nex
         {"", fmt::format("{} is already a single-member cluster: {}.", survivor,
                          prepares ? "only its disk is changed" : "there is nothing to do")});
     SayPreparation(outcome, lines);
-    List(lines, "lost", plan.lost);
+    List(lines, "lost", etcd::DescribeFacts(plan.facts).lost);
     List(lines, "warning", plan.warnings);
     SayCause(outcome, lines);
     SayRefusal(outcome, lines);
@@ -202,13 +202,15 @@ void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& nex
   }
   lines.push_back({"", fmt::format("{} can be {} as a single-member cluster{}.", survivor,
                                    plan.database.compaction ? "compacted and run" : "recovered",
-                                   plan.loss.none() ? "" : ", but some data is lost")});
+                                   plan.facts.loses_data()        ? ", but some data is lost"
+                                   : plan.facts.may_return_keys() ? ", but deleted keys may return"
+                                                                  : "")});
   const etcd::WayOut* const merge = FindBetterMerge(outcome);
   if (merge != nullptr)
     lines.back().text =
         survivor + " can be restored, but a repair with the same backup loses less.";
   std::vector<Prose> warnings = plan.warnings;
-  for (const std::string& line : plan.left_behind) std::erase(warnings, line);
+  for (const std::string& line : plan.facts.left_behind) std::erase(warnings, line);
   // The question covers members that were asked and did not respond.
   const causes::ApplyPermit& members = outcome.members;
   const bool is_urgent = members.is_member_running || !members.were_all_asked;

@@ -5,6 +5,7 @@
 #include <catch2/matchers/catch_matchers_string.hpp>
 
 #include "rescue/advice/node/node_testing.h"
+#include "rescue/etcd/plan/plan_testing.h"
 #include "rescue/repair/report/next_steps.h"
 #include "rescue/repair/report/outcome_testing.h"
 
@@ -24,7 +25,7 @@ raftlog::Member MemberAt(std::uint64_t id, std::string name, std::string url) {
 // An apply that has removed two others.
 Outcome Applied() {
   Outcome outcome;
-  outcome.plan.emplace();
+  outcome.plan.emplace(etcd::LosslessPlan());
   outcome.plan->cluster.survivor = MemberAt(1, "m1", "http://10.0.0.1:2380");
   outcome.plan->cluster.removed = {MemberAt(2, "m2", "http://10.0.0.2:2380"),
                                    MemberAt(3, "m3", "http://10.0.0.3:2380")};
@@ -229,7 +230,6 @@ TEST_CASE("MembersThatWereNotCheckedComeFirstInAPlan") {
   Outcome outcome = Applied();
   outcome.applied.reset();
   outcome.plan->edits.emplace_back(edit::Remove{"file"});
-  outcome.plan->lost = {"nothing"};
   outcome.members = {
       .warning = "m2 was not checked", .were_all_asked = false, .question = "is m2 switched off?"};
   outcome.plan->warnings = {"another warning", outcome.members.warning};

@@ -186,7 +186,7 @@ std::string FetchCommand(const Outcome& outcome) {
     return std::holds_alternative<edit::Exchange>(edit);
   };
   const auto exchange = std::ranges::find_if(plan.edits, is_exchange);
-  if (!outcome.backup || plan.loss.none() || plan.edits.end() - exchange < 2) return {};
+  if (!outcome.backup || plan.facts.loss.none() || plan.edits.end() - exchange < 2) return {};
   const auto* const aside = std::get_if<edit::Rename>(&*std::next(exchange));
   if (aside == nullptr) return {};
   return causes::FetchCommand(ShellWord(outcome.data_path), JoinPath(outcome.data_path, aside->to))

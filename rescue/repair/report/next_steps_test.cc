@@ -4,6 +4,7 @@
 #include <catch2/generators/catch_generators.hpp>
 
 #include "rescue/advice/node/node_testing.h"
+#include "rescue/etcd/plan/plan_testing.h"
 #include "rescue/repair/report/markdown.h"
 #include "rescue/repair/report/report.h"
 #include "rescue/repair/report/stored_steps.h"
@@ -23,7 +24,7 @@ Outcome RescuedDisk(const node::NodeKind& kind) {
   Outcome outcome;
   outcome.host = node::testing::UsualNode(kind.name);
   outcome.disk.emplace();
-  outcome.plan.emplace();
+  outcome.plan.emplace(etcd::LosslessPlan());
   outcome.plan->cluster.survivor = member(1);
   outcome.plan->cluster.removed = {member(2), member(3)};
   return outcome;

@@ -8,29 +8,10 @@ namespace {
 using Lines = std::vector<AnswerLine>;
 using Weight = AnswerLine::Weight;
 
-void AddKeptAndLost(const Outcome& outcome, Lines& lines) {
-  const etcd::Plan& plan = *outcome.plan;
-  if (!plan.supplied.empty()) lines.push_back({"kept", plan.supplied});
-  // Without a loss, the only entry of `lost` restates `at_risk`.
-  if (plan.loss.none() && !plan.at_risk.empty() && plan.lost.size() <= 1) {
-    if (outcome.applied) return;
-    lines.push_back({plan.supplied.empty() ? "kept" : "", "every acknowledged write on this disk"});
-    if (outcome.findings) lines.push_back({"", etcd::DescribeLastChange(*outcome.findings)});
-    lines.push_back({"at risk", plan.at_risk, false, Weight::kStrong});
-    return;
-  }
-  const Weight weight = plan.loss.none() ? Weight::kStrong : Weight::kBad;
-  std::string label = "lost";
-  for (const Prose& text : plan.lost) {
-    lines.push_back({std::exchange(label, ""),
-                     outcome.applied ? text.WithoutOptions() : text.text(), false, weight});
-  }
-}
-
 void AddBetterWay(const Outcome& outcome, Lines& lines) {
   const auto repair =
       std::ranges::find(outcome.ways_out, etcd::WayOut::Kind::kRepair, &etcd::WayOut::kind);
-  if (repair == outcome.ways_out.end() || outcome.plan->loss.none()) return;
+  if (repair == outcome.ways_out.end() || outcome.plan->facts.loss.none()) return;
   lines.push_back(
       {"otherwise", Offer("recovering this member[ (omit <--from>)] loses {}", repair->loss)});
 }
@@ -73,16 +54,36 @@ std::string DescribeReplay(const Outcome& outcome) {
                      Plural(writes, "# later write", "# later writes"));
 }
 
+std::vector<AnswerLine> FactLines(const etcd::PlanFacts& facts) {
+  const etcd::PlanText text = etcd::DescribeFacts(facts);
+  Lines lines;
+  const auto add = [&](std::string label, const std::vector<Prose>& texts, Weight weight) {
+    for (const Prose& it : texts) lines.push_back({std::exchange(label, ""), it, false, weight});
+  };
+  add("kept", text.kept, Weight::kUsual);
+  add("lost", text.lost, facts.loss.none() ? Weight::kStrong : Weight::kBad);
+  add("lost", text.left_behind, Weight::kBad);
+  add("may return", text.may_return, Weight::kStrong);
+  add("at risk", text.at_risk, Weight::kStrong);
+  return lines;
+}
+
 std::vector<AnswerLine> PromiseLines(const Outcome& outcome) {
   Lines lines;
   if (outcome.backup) {
     lines.push_back(
         {"from", backup::Describe(*outcome.backup, std::time(nullptr)) + DescribeReplay(outcome)});
   }
-  if (outcome.applied && outcome.was_shown) return lines;
-  AddKeptAndLost(outcome, lines);
-  for (const std::string& text : outcome.plan->left_behind)
-    lines.push_back({"lost", text, false, Weight::kBad});
+  const etcd::PlanFacts& facts = outcome.plan->facts;
+  const bool is_plain = facts.loss.none() && facts.causes.empty() && !facts.leaves_other_data() &&
+                        !facts.has_supplied();
+  if (outcome.applied && (outcome.was_shown || is_plain)) return lines;
+  for (AnswerLine& line : FactLines(facts)) {
+    if (outcome.applied) line.text = line.text.WithoutOptions();
+    lines.push_back(line);
+    if (line.label == "kept" && facts.loss.none() && outcome.findings && !outcome.applied)
+      lines.push_back({"", etcd::DescribeLastChange(*outcome.findings)});
+  }
   return lines;
 }
 

@@ -2,6 +2,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 
+#include "rescue/etcd/plan/plan_testing.h"
 #include "rescue/repair/report/outcome_testing.h"
 
 namespace rescue::report {
@@ -10,10 +11,10 @@ namespace {
 // A rehearsed plan that loses nothing, removes two members and bumps the revision.
 Outcome Planned() {
   Outcome outcome;
-  etcd::Plan& plan = outcome.plan.emplace();
+  etcd::Plan& plan = outcome.plan.emplace(etcd::LosslessPlan());
   plan.cluster.removed = {{2, "cp-1", {}, {}}, {3, "cp-2", {}, {}}};
-  plan.lost = {"nothing that reached this disk"};
-  plan.at_risk = "writes that reached only cp-1 and cp-2";
+  plan.facts.risk.others = etcd::Risk::Others::kMayHaveMore;
+  plan.facts.risk.voters = plan.cluster.removed;
   plan.database.lists_again = true;
   plan.database.revision_before = 81;
   plan.database.revision_after = 1081;
@@ -31,16 +32,15 @@ TEST_CASE("APlanShowsWhatIsKeptAtRiskAndChanged") {
   CHECK(Screen(Planned()) ==
         "kept      every acknowledged write on this disk\n"
         "          last change 2025-12-17 19:33 UTC (file time; copying can reset it)\n"
-        "at risk   writes that reached only cp-1 and cp-2\n"
+        "at risk   an unknown number of writes that reached only cp-1 and cp-2\n"
         "changes   removes cp-1 and cp-2; writes 0 B, which undo can roll back; bumps the\n"
         "          revision to 1081 and compacts history, so that clients resync\n");
 }
 
 TEST_CASE("APlanWithALossDoesNotClaimToKeepEveryWrite") {
   Outcome outcome = Planned();
-  outcome.plan->loss.writes = 3;
-  outcome.plan->lost = {"up to 3 writes"};
-  CHECK(Screen(outcome).starts_with("lost      up to 3 writes\nchanges "));
+  outcome.plan->facts.loss.writes = 3;
+  CHECK(Screen(outcome).starts_with("lost      up to 3 writes\nat risk "));
   CHECK(PlanSummary(outcome).front().weight == AnswerLine::Weight::kBad);
 }
 

@@ -180,7 +180,7 @@ void DescribeAdvice(const Outcome& outcome, std::vector<AnswerLine>& lines) {
     if (way.error) {
       Row(lines, "", "  not possible: {}", way.error->message);
     } else {
-      Row(lines, "", "  loses {}", etcd::Describe(way.loss));
+      Row(lines, "", "  loses {}", etcd::SummarizeLoss(*way.facts));
     }
   }
   List(lines, "because", advice.reasons);
@@ -206,12 +206,18 @@ void DescribePlan(const Outcome& outcome, std::vector<AnswerLine>& lines) {
   if (plan.cluster.promotes_survivor)
     Row(lines, "promote", "the survivor was a learner and becomes a voting member");
   for (const auto& edit : plan.edits) Row(lines, "edit", "{}", edit::Describe(edit));
-  List(lines, "kept", plan.kept);
-  List(lines, "lost", plan.lost);
-  List(lines, "lost", plan.lost_details);
+  const etcd::PlanText text = etcd::DescribeFacts(plan.facts);
+  List(lines, "kept", etcd::ListKept(plan));
+  List(lines, "lost", text.lost);
+  List(lines, plan.facts.loses_data() ? "lost" : "because", text.lost_details);
+  List(lines, "may return", text.may_return);
+  List(lines, "at risk", text.at_risk);
   for (const etcd::Harm harm : etcd::kHarms) {
-    for (const auto& [key, its_harm] : plan.affected_keys.names) {
-      if (its_harm == harm) Row(lines, "key", "{}: {}", Name(harm), Escaped(key));
+    for (const auto& [key, its_harm] : plan.facts.affected_keys.names) {
+      if (its_harm != harm) continue;
+      const bool may_return =
+          plan.facts.may_return_keys() && plan.facts.affected_keys.may_be_deleted.contains(key);
+      Row(lines, "key", "{}: {}", may_return ? "may return" : Name(harm), Escaped(key));
     }
   }
   List(lines, "warning", plan.warnings);

@@ -7,6 +7,7 @@
 #include <latch>
 #include <mutex>
 
+#include "rescue/etcd/plan/plan_testing.h"
 #include "rescue/unlock/secret/age_testing.h"
 
 namespace rescue::rpc {
@@ -70,7 +71,7 @@ class Fake {
                                                  : AsText(passphrase->bytes.Reveal()));
     }
     outcome.disk.emplace().found.inside.uuid = kUuid;
-    outcome.plan.emplace().fingerprint = "f00d";
+    outcome.plan.emplace(etcd::LosslessPlan()).fingerprint = "f00d";
     outcome.options.token = "chosen-by-chance";
     outcome.options.token_is_random = true;
     outcome.options.strategy = etcd::Strategy::kRestore;

@@ -142,9 +142,10 @@ Status RefuseLosses(const std::vector<GivenUp>& losses) {
 
 void StateLosses(const std::vector<GivenUp>& losses, etcd::Plan& plan) {
   for (const GivenUp& given_up : losses) {
-    if (compat::Contains(plan.lost, Prose(given_up.lines.front()))) continue;
-    plan.lost.insert(plan.lost.begin(), given_up.lines.begin(), given_up.lines.end());
-    etcd::Loss& loss = plan.loss;
+    std::vector<std::string>& lines = plan.facts.on_other_disks;
+    if (compat::Contains(lines, given_up.lines.front())) continue;
+    lines.insert(lines.begin(), given_up.lines.begin(), given_up.lines.end());
+    etcd::Loss& loss = plan.facts.loss;
     const auto most = CountMostWrites(given_up.comparison);
     if (most && loss.none()) {
       loss.writes = *most;

@@ -3,6 +3,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 
+#include "rescue/etcd/plan/plan_testing.h"
 #include "rescue/live/local/this_node.h"
 #include "tests/support/fixtures.h"
 
@@ -43,12 +44,13 @@ TEST_CASE("TheOlderDiskIsRefusedWithBothNumbers") {
   CHECK(error.message.contains("on newer has 330 writes"));
   CHECK_FALSE(error.message.contains("full"));
 
-  etcd::Plan plan;
+  etcd::Plan plan = etcd::LosslessPlan();
   StateLosses(losses, plan);
   StateLosses(losses, plan);
-  CHECK(std::ranges::equal(plan.lost, losses.front().lines, {}, &Prose::text));
-  CHECK(plan.loss.has_upper_bound());
-  CHECK(plan.loss.writes == 80);
+  CHECK(std::ranges::equal(etcd::DescribeFacts(plan.facts).lost, losses.front().lines, {},
+                           &Prose::text));
+  CHECK(plan.facts.loss.has_upper_bound());
+  CHECK(plan.facts.loss.writes == 80);
 }
 
 TEST_CASE("NeitherAnOlderDiskNorAnotherClusterDisturbsAJob") {
@@ -61,9 +63,9 @@ TEST_CASE("ALockedDiskMayHaveAnyNumberOfWrites") {
   const Status refused = RefuseLosses(losses);
   REQUIRE_FALSE(refused);
   CHECK(refused.error().message.contains("/dev/vdd was not compared (it is locked)"));
-  etcd::Plan plan;
+  etcd::Plan plan = etcd::LosslessPlan();
   StateLosses(losses, plan);
-  CHECK_FALSE(plan.loss.has_upper_bound());
+  CHECK_FALSE(plan.facts.loss.has_upper_bound());
 }
 
 TEST_CASE("ABackupIsRefusedOnlyBesideADiskThatMayHaveOtherWrites") {

@@ -22,8 +22,8 @@ Result<std::optional<etcd::OwnRepair>> FindOwnRepair(const datadir::Target& targ
                    observe::PlanEveryStrategy(target, *target.data, *old));
   if (!advice.recommended) return std::nullopt;
   const etcd::Alternative& way = advice.alternatives[*advice.recommended];
-  const bool has_gaps = way.loss.has_gaps() || !way.options.accepted.empty();
-  if (!way.loss.none()) return etcd::OwnRepair{etcd::Describe(way.loss), has_gaps};
+  const bool has_gaps = way.facts->loss.has_gaps() || !way.options.accepted.empty();
+  if (!way.facts->loss.none()) return etcd::OwnRepair{etcd::Describe(way.facts->loss), has_gaps};
   return etcd::OwnRepair{has_gaps ? "an unknown number of writes" : "", has_gaps};
 }
 
@@ -46,8 +46,10 @@ Result<std::optional<etcd::OwnRepair>> TryMerge(const datadir::Target& target,
   const etcd::PlanOptions& options = advice.alternatives[*advice.recommended].options;
   if (options.strategy == etcd::Strategy::kRebuild) return std::nullopt;
   ASSIGN_OR_RETURN(const etcd::Plan plan, etcd::MakePlan(*target.data, merged, options));
-  return etcd::OwnRepair{plan.loss.none() ? "" : plan.lost.front().WithoutOptions(),
-                         plan.loss.has_gaps(), plan.supplied};
+  return etcd::OwnRepair{
+      plan.facts.loss.none() ? "" : etcd::ListLost(plan.facts).front().WithoutOptions(),
+      plan.facts.loss.has_gaps(),
+      plan.facts.has_supplied() ? etcd::DescribeFacts(plan.facts).kept.front().text() : ""};
 }
 
 Result<etcd::OtherSource> DescribeRestore(const datadir::Target& target, const etcd::Findings& old,
@@ -59,8 +61,8 @@ Result<etcd::OtherSource> DescribeRestore(const datadir::Target& target, const e
       .replays_wal = restore.carries_log,
       .parting = restore.parting,
       .later_requests = etcd::Excess(plan.state.highest_revision, plan.state.revision)};
-  if (!plan.loss.none()) {
-    other.loss = plan.lost.front().WithoutOptions();
+  if (!plan.facts.loss.none()) {
+    other.loss = etcd::ListLost(plan.facts).front().WithoutOptions();
     // A restore reports a backup that cannot be read, and does not depend on the merge.
     other.merge = TryMerge(target, old, source).value_or(std::nullopt);
   }

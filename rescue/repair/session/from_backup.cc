@@ -300,14 +300,14 @@ Result<std::string> FromElsewhere::Plan(const Context& context, Place& place, Pl
         ErrorKind::kRefused, "another-past",
         fmt::format("refusing to restore {}: the backup has higher revisions, but is not known to "
                     "continue this member's history. It would lose {}",
-                    source_.label, restore_.plan.lost.front().WithoutOptions()),
+                    source_.label, etcd::ListLost(restore_.plan.facts).front().WithoutOptions()),
         Offer("use a backup from this member's history[, or run `apply --from` to discard the "
               "member's data]"));
   }
   result.backup = source_.moment;
   result.added = restore_.added;
   if (old != nullptr && result.ways_out.empty() &&
-      (context.request.command == Command::kPlan || !restore_.plan.loss.none())) {
+      (context.request.command == Command::kPlan || !restore_.plan.facts.loss.none())) {
     ASSIGN_OR_RETURN(result.ways_out, FindWaysBeside(target, *old, source_, restore_));
   }
   etcd::Plan& plan = restore_.plan;
@@ -359,6 +359,7 @@ void FromElsewhere::TakeRestored(const datadir::Target& target, const etcd::Find
   backup::ExplainRestored(*result.restored, restore_, *result.plan);
   if (result.plan->cluster.removed.empty())
     result.plan->cluster.removed = OthersIn(restored, *result.plan);
+  result.plan->facts.risk.AddListedMembers(result.plan->cluster.removed);
   result.origin = OriginOf(node);
   if (const std::string other = report::OtherOrigin(result.origin, *target.places.host.kind);
       !other.empty()) {

@@ -11,6 +11,7 @@
 #include "rescue/common/base/checksum.h"
 #include "rescue/common/base/real_file_system.h"
 #include "rescue/etcd/inspect/findings.h"
+#include "rescue/etcd/plan/plan_text.h"
 #include "rescue/live/local/this_node.h"
 #include "rescue/repair/session/open_backups.h"
 #include "rescue/repair/session/pipeline.h"
@@ -191,12 +192,18 @@ TEST_CASE("ABackupOfAnotherClusterLosesAllThatTheSurvivorHolds") {
   Scene scene;
   const Unpacked old("3530-learner");
   REQUIRE(scene.Do(kPlan, old.data()));
-  CHECK(scene.outcome.plan->lost.back().text().starts_with("the backup is from another cluster"));
-  CHECK(scene.outcome.plan->loss.keys > 0);
-  CHECK(scene.outcome.plan->loss.unknown);
+  CHECK(etcd::DescribeFacts(scene.outcome.plan->facts)
+            .lost.back()
+            .text()
+            .starts_with("the backup is from another cluster"));
+  CHECK(scene.outcome.plan->facts.loss.keys > 0);
+  CHECK(scene.outcome.plan->facts.loss.unknown);
   REQUIRE(scene.Do(kPlan, scene.source.data()));
-  CHECK(scene.outcome.plan->lost.back().text().starts_with("this member is newer than the backup"));
-  CHECK_FALSE(scene.outcome.plan->loss.unknown);
+  CHECK(etcd::DescribeFacts(scene.outcome.plan->facts)
+            .lost.back()
+            .text()
+            .starts_with("this member is newer than the backup"));
+  CHECK_FALSE(scene.outcome.plan->facts.loss.unknown);
 }
 
 TEST_CASE("WithoutABackendEverythingSinceTheBackupComesFromTheLog") {
@@ -206,7 +213,7 @@ TEST_CASE("WithoutABackendEverythingSinceTheBackupComesFromTheLog") {
   REQUIRE(scene.source.Files()->Remove(etcd::kBackendPath));
   const Tree before = testing::TreeOf(*scene.source.Files());
   REQUIRE(scene.Do(kApply, scene.source.data()));
-  CHECK(scene.outcome.plan->loss.none());
+  CHECK(scene.outcome.plan->facts.loss.none());
   CHECK(scene.outcome.built->carried_entries == whole.tail.entries);
   const etcd::Findings after = etcd::Inspect(*scene.source.Files()).value();
   CHECK(after.ConsistentIndex() == whole.ConsistentIndex());

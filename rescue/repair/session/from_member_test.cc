@@ -6,6 +6,7 @@
 #include <filesystem>
 
 #include "rescue/common/base/proto.h"
+#include "rescue/etcd/plan/plan_text.h"
 #include "rescue/live/local/this_node.h"
 #include "rescue/repair/session/pipeline.h"
 #include "rescue/repair/session/survivor_damage_testing.h"
@@ -87,8 +88,11 @@ TEST_CASE("TheWalOfACorruptMemberIsReplayedOnAnOlderMembersDatabase", "[exhausti
 
   const Status applied = copies.Do(Command::kApply);
   if (!applied) FAIL(applied.error().message);
-  CHECK(copies.outcome.plan->loss.none());
-  CHECK(copies.outcome.plan->kept.front().contains("all later writes from this member's WAL"));
+  CHECK(copies.outcome.plan->facts.loss.none());
+  CHECK(etcd::ListKept(*copies.outcome.plan)
+            .front()
+            .text()
+            .contains("all later writes from this member's WAL"));
   const etcd::Findings after = etcd::Inspect(*copies.newer.Files()).value();
   CHECK(after.recovery.cause.empty());
   CHECK(after.ConsistentIndex() == copies.applied());
@@ -114,7 +118,7 @@ TEST_CASE("AMemberThatTheCallerHasOpenIsTheBase") {
   Outcome looked;
   const Status applied = Run(look, observer, looked);
   if (!applied) FAIL(applied.error().message);
-  CHECK(copies.outcome.plan->loss.none());
+  CHECK(copies.outcome.plan->facts.loss.none());
   CHECK(copies.outcome.built->carried_entries == copies.newest() - copies.applied());
 }
 
@@ -126,11 +130,14 @@ TEST_CASE("AfterAGapTheLossCountsTheEntriesSinceTheBase") {
   const Status planned = copies.Do(Command::kPlan);
   if (!planned) FAIL(planned.error().message);
   const etcd::Plan& plan = *copies.outcome.plan;
-  INFO(plan.lost.front());
+  INFO(etcd::DescribeFacts(plan.facts).lost.front());
   CHECK(plan.wal.carried_entries == 0);
-  CHECK(plan.loss.has_upper_bound());
-  CHECK(plan.loss.writes == copies.newest() - copies.applied());
-  CHECK(plan.lost.front().text().starts_with(fmt::format("up to {} writes", plan.loss.writes)));
+  CHECK(plan.facts.loss.has_upper_bound());
+  CHECK(plan.facts.loss.writes == copies.newest() - copies.applied());
+  CHECK(etcd::DescribeFacts(plan.facts)
+            .lost.front()
+            .text()
+            .starts_with(fmt::format("up to {} writes", plan.facts.loss.writes)));
   CHECK(compat::Contains(copies.outcome.ways_out, etcd::WayOut::Kind::kRepair,
                          &etcd::WayOut::kind) == has_database);
   CHECK(fmt::format("{}", fmt::join(plan.warnings, "\n")).contains("the WAL is missing entries"));
@@ -144,8 +151,11 @@ TEST_CASE("ABaseFromAnotherClusterLosesEverything") {
   copies.request.change.backup.from = stranger.backend();
   REQUIRE(copies.Do(Command::kPlan));
   CHECK(copies.outcome.plan->wal.carried_entries == 0);
-  CHECK(copies.outcome.plan->loss.unknown);
-  CHECK(copies.outcome.plan->lost.back().text().starts_with("all data of this member"));
+  CHECK(copies.outcome.plan->facts.loss.unknown);
+  CHECK(etcd::DescribeFacts(copies.outcome.plan->facts)
+            .lost.back()
+            .text()
+            .starts_with("all data of this member"));
 }
 
 TEST_CASE("WritesThatOnlyTheCorruptDatabaseHasAreALoss") {
@@ -156,8 +166,11 @@ TEST_CASE("WritesThatOnlyTheCorruptDatabaseHasAreALoss") {
               std::string(AsText(BytesOf(ahead))))(*copies.newer.Files());
   damage::BreakLeaf("key")(*copies.newer.Files());
   REQUIRE(copies.Do(Command::kPlan));
-  CHECK(copies.outcome.plan->loss.entries == 7);
-  CHECK(copies.outcome.plan->lost.front().text().starts_with("the writes of 7 or more entries"));
+  CHECK(copies.outcome.plan->facts.loss.entries == 7);
+  CHECK(etcd::DescribeFacts(copies.outcome.plan->facts)
+            .lost.front()
+            .text()
+            .starts_with("the writes of 7 or more entries"));
 }
 
 TEST_CASE("ADataDirectoryIsNoBaseForAMemberThatIsIntactOrOlder") {

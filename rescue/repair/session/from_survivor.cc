@@ -31,7 +31,8 @@ std::string PlanText(const etcd::Plan& plan) {
   for (const auto& edit : plan.edits) bytes += edit::BytesWritten(edit);
   return fmt::format(
       "{}: members removed: {}, edits: {} ({}); loses {}{}", etcd::Name(plan.strategy),
-      plan.cluster.removed.size(), plan.edits.size(), FormatSize(bytes), etcd::Describe(plan.loss),
+      plan.cluster.removed.size(), plan.edits.size(), FormatSize(bytes),
+      etcd::SummarizeLoss(plan.facts),
       plan.database.compaction ? "; " + report::DescribeCompaction(*plan.database.compaction) : "");
 }
 
@@ -120,7 +121,7 @@ Result<etcd::Plan> MakePlanThatFits(Place& place, const etcd::Findings& findings
 Error WithAdvice(const std::optional<etcd::Advice>& advice, Error error) {
   if (error.kind != ErrorKind::kDataDamaged || !advice || !advice->recommended) return error;
   const auto& way = advice->alternatives[*advice->recommended];
-  error.hint = Offer("[use {} instead (loses {})]", way.flags, etcd::Describe(way.loss));
+  error.hint = Offer("[use {} instead (loses {})]", way.flags, etcd::SummarizeLoss(*way.facts));
   error.retry = way.retry;
   return error;
 }
@@ -139,7 +140,7 @@ void Follow(const etcd::Advice& advice, etcd::PlanOptions& options) {
 std::string MeaningOf(const etcd::Plan& plan) {
   std::string text = fmt::format("{} {} {} {} {}", etcd::Name(plan.strategy), plan.cluster.id,
                                  plan.cluster.survivor.id, plan.database.revision_after,
-                                 etcd::Describe(plan.loss));
+                                 etcd::Describe(plan.facts.loss));
   for (const auto& member : plan.cluster.removed) text += fmt::format(" {}", member.id);
   if (plan.database.compaction) text += " compact";
   return ToHex(Sha256(AsBytes(text)));

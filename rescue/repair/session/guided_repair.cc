@@ -28,7 +28,7 @@ std::vector<std::string> DescribeWorstCases(const etcd::PlanOptions& options) {
 
 std::string_view ConfirmationWord(const report::Outcome& planned) {
   const auto loses = [](const report::Outcome& one) {
-    return !one.plan->loss.none() || !one.plan->left_behind.empty() ||
+    return !one.plan->facts.loss.none() || one.plan->facts.leaves_other_data() ||
            !DescribeWorstCases(one.options).empty();
   };
   const bool is_irreversible = planned.disk && planned.disk->preparation.needs_consent();

@@ -41,7 +41,7 @@ Prose WarnAboutSnapshotter(const Planned& planned) {
 // Gardener's sidecar saves the leader's writes, which a member that lags may lack.
 Prose SuggestComparingWithStore(const datadir::Target& target, const Planned& planned) {
   const etcd::Plan& plan = *planned.plan;
-  const bool may_lag = !plan.cluster.removed.empty() || !plan.loss.none();
+  const bool may_lag = !plan.cluster.removed.empty() || !plan.facts.loss.none();
   if (target.places.host.kind->name != "gardener" || planned.backup || !may_lag) return {};
   return Offer("Gardener's backups may be newer than this member, so compare them first[: {}]",
                AsCommand(RescueCommand("backups", target.argument, {{"--from", "STORE"}}).text()));
@@ -80,7 +80,7 @@ void AddMemberWarnings(const Request& request, causes::ApplyPermit permit, Rehea
       matters ? std::move(permit) : causes::ApplyPermit();
   for (const std::string& line : members.left_behind) {
     plan.warnings.push_back(line);
-    plan.left_behind.push_back(line);
+    plan.facts.left_behind.push_back(line);
   }
   if (members.warning.empty()) return;
   plan.warnings.insert(plan.warnings.begin(), members.warning);

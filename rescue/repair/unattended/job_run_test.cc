@@ -2,6 +2,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 
+#include "rescue/etcd/plan/plan_testing.h"
 #include "rescue/repair/report/outcome_testing.h"
 #include "rescue/repair/report/report.h"
 #include "tests/support/fixtures.h"
@@ -20,7 +21,7 @@ struct Fake {
     JobHooks hooks;
     hooks.run = [this](const Request& request, Observer&, Outcome& outcome) {
       asked.push_back(request);
-      outcome.plan.emplace();
+      outcome.plan.emplace(etcd::LosslessPlan());
       return answer;
     };
     hooks.seal = [](const SealJob&, const auto&) -> Result<JobHooks::Sealed> {
@@ -60,7 +61,7 @@ TEST_CASE("AJobAsksThePipelineForWhatItSays") {
 TEST_CASE("AJobWarnsAboutABackupWhoseMembersAreStrangers") {
   JobHooks hooks;
   hooks.run = [](const Request&, Observer&, Outcome& outcome) -> Status {
-    outcome.plan.emplace();
+    outcome.plan.emplace(etcd::LosslessPlan());
     outcome.node.emplace().layout.etcd.emplace().name = "prod-0";
     outcome.restored.emplace().backend.emplace().members.emplace_back().name = "staging-0";
     return {};
@@ -76,7 +77,7 @@ TEST_CASE("AFailedJobNeverSaysThatTheDiskIsSafeToBoot") {
     JobHooks hooks;
     hooks.run = [&](const Request& request, Observer&, Outcome& outcome) -> Status {
       outcome.disk.emplace().boot.answer = report::BootSafety::Answer::kYes;
-      if (writes) outcome.plan.emplace();
+      if (writes) outcome.plan.emplace(etcd::LosslessPlan());
       if (writes) CHECK(request.begin_writing());
       return Fail(ErrorKind::kOther, "io", "it failed");
     };
@@ -109,7 +110,7 @@ TEST_CASE("AFailedJobEndsWithItsErrorAndExitCode") {
 
 TEST_CASE("AJobSaysWhenEtcdWillRefuseWrites") {
   Outcome prepared;
-  prepared.plan.emplace();
+  prepared.plan.emplace(etcd::LosslessPlan());
   report::testing::EditFindings(prepared).backend.emplace();
   std::string reason;
   SECTION("not without a reason") {}
@@ -164,7 +165,7 @@ TEST_CASE("AJobMayTakeBackAnInterruptedRescue") {
     JobHooks hooks = fake.Hooks();
     hooks.run = [&](const Request& request, Observer&, Outcome& outcome) -> Status {
       fake.asked.push_back(request);
-      outcome.plan.emplace();
+      outcome.plan.emplace(etcd::LosslessPlan());
       if (fake.asked.size() > 1) return {};
       return Fail(ErrorKind::kUnfinishedJournal, "unfinished-journal", "it was interrupted");
     };

@@ -88,7 +88,7 @@ def merge(bench, version):
     damaged = pathlib.Path(scene.backend).read_bytes()
     check("--from BACKUP --merge" in scene.say(6, "plan"), "the repair does not mention a backup")
     text = scene.say(0, "plan", "--from", scene.backup)
-    check(re.search(r"^kept +every object: .* taken from the backup", text, re.M), text)
+    check(re.search(r"^kept +every object on this disk: .* taken from the backup", text, re.M), text)
     check(re.search(r"^next +etcd-rescue apply .* --merge$", text, re.M), text)
     check("widget shop/w20" in scene.say(6, "apply", "--from", scene.backup, "--merge", "--yes"), "no object is named")
     check("inside" in scene.say(7, "plan", "--from", scene.data, "--merge"), "the member confirms itself")
