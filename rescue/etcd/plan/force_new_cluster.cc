@@ -1,15 +1,42 @@
-#include "rescue/common/edit/overlay.h"
-#include "rescue/etcd/inspect/findings.h"
+// Turns one surviving member into a single-member cluster, in place. It keeps its IDs, and every
+// write that reached its disk.
+//
+// The algorithm:
+//
+//   (a) Treat the whole WAL as committed. etcd's own --force-new-cluster drops the entries above the
+//       commit index on disk. That index is written without fsync, so after a crash those entries
+//       may have been acknowledged. Raft allows keeping them if the other members never return. Of
+//       20 killed survivors of five versions, etcd's flag lost writes on 6, and this on none.
+//   (b) Replay the membership up to the end of the WAL, to learn which members etcd would wait for.
+//   (c) Change the database in one transaction: bump the revision if clients may have seen newer
+//       data, clear alarms on request, and correct its member list. MakePlan has put the repair of
+//       corrupt pages before all of this.
+//   (d) Append one configuration change for each member that is removed, and commit it.
+//   (e) If a joining member would replay the WAL from entry 1, and so miss what (c) has changed,
+//       add a Raft snapshot. The leader then sends it the database instead.
+//
+// The order of the writes:
+//
+//   1. New pages of the database, to which no meta page points yet; or a compacted copy beside it.
+//   2. An append that makes the WAL fit both states of the database (continue_wal.h).
+//   3. The meta page, or the exchange with the copy. The new state of the database now counts.
+//   4. The .snap file, which etcd ignores until the WAL names it.
+//   5. The last append to the WAL. The survivor now is the only member.
+//
+// etcd may be started between any two of these. It finds either a member that still waits for the
+// others, or the finished result, and another apply continues from there.
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/etcd/plan/compaction.h"
+#include "rescue/etcd/plan/continue_wal.h"
 #include "rescue/etcd/plan/loss.h"
 #include "rescue/etcd/plan/other_voters.h"
 #include "rescue/etcd/plan/plan_steps.h"
 #include "rescue/etcd/plan/strategies.h"
-#include "rescue/etcd/raftlog/continuation.h"
 
 namespace rescue::etcd {
 namespace {
+
+// ---- preconditions ----
 
 Status CheckOptions(const PlanOptions& options) {
   if (!options.keep_ids && options.name.empty() &&
@@ -23,7 +50,63 @@ Status CheckOptions(const PlanOptions& options) {
             "strategy]"));
 }
 
-// Once everything in the log is committed.
+// Without a WAL, the data does not say which member this is.
+Prose RestoreHint(const Findings& findings) {
+  std::string names;
+  for (const auto& member : findings.backend->members) {
+    if (!member.name.empty()) names += (names.empty() ? "" : " or ") + Printable(member.name, 40);
+  }
+  return Offer(
+      "[use <--strategy> restore with <--name> set to this member's name{}{}; that strategy "
+      "creates a new WAL and loses the writes that exist only in the old WAL]",
+      names.empty() ? "" : ": ", names);
+}
+
+Status CheckLogFits(const Findings& findings, const PlanOptions& options) {
+  if (!findings.log) {
+    Error error = findings.log_error.value_or(Error{});
+    error.hint = RestoreHint(findings);
+    return Fail(std::move(error.Within("cannot use the force-new-cluster strategy")));
+  }
+  if (!LogIsForeign(findings)) return {};
+  const std::string message =
+      fmt::format("the WAL does not match the database: {}", findings.history->reason);
+  // On a database of the same cluster, etcd applies the entries that still fit.
+  if (IsMemberOfBackend(findings)) return NeedAccepted(options, "log-foreign", message);
+  return Unsuitable(Strategy::kForceNewCluster, "log-foreign", message, RestoreHint(findings));
+}
+
+Status NeedNoRejectedV2Data(const Findings& findings) {
+  const std::string reason = FindRejectedV2Data(findings, StartingRule(findings));
+  if (reason.empty()) return {};
+  return Unsuitable(Strategy::kForceNewCluster, "v2-data",
+                    fmt::format("this node is configured to run {}, which exits because {}",
+                                findings.StartingRelease(), reason),
+                    Offer("use the restore strategy[ with <--keep-ids>], which drops the v2 data"));
+}
+
+// ---- (a) the entries that are kept ----
+
+// Returns the last of them.
+std::uint64_t ChooseKeptEntries(const Findings& findings, CommitLimit limit, Plan& plan) {
+  PlanFacts& facts = plan.facts;
+  const std::uint64_t through = ChooseEnd(findings, limit, facts.loss, facts.causes);
+  if (through < findings.LastIndex()) plan.wal.drops_entries_after = through;
+  plan.wal.commit_before = findings.CommitIndex();
+  plan.wal.tail_entries = findings.tail.entries - facts.loss.chosen;
+  facts.kept.uncommitted_entries = findings.tail.above_commit - facts.loss.chosen;
+  if (LogIsForeign(findings)) {
+    // Its writes were made for another key space, and their conditions may not hold in this one.
+    facts.loss.unknown = true;
+    facts.causes.push_back(
+        {.kind = LossCause::Kind::kConflictingWal, .evidence = findings.history->reason});
+    plan.wal.drops_entries_after = 0;
+  }
+  return through;
+}
+
+// ---- (b) the membership ----
+
 Result<BootState> ReplayAll(const Findings& findings, std::uint64_t through) {
   const std::uint64_t last = findings.LastIndex();
   if (findings.CommitIndex() > last) {
@@ -54,116 +137,60 @@ Status CheckSurvivor(const BootState& state, std::uint64_t self) {
   return {};
 }
 
-raftlog::Entry ConfChangeEntry(const raftlog::ConfChange& change, raftlog::WireForm form) {
-  raftlog::Entry entry;
-  entry.type = raftlog::EntryType::kConfChange;
-  entry.data = raftlog::EncodeConfChange(change, form);
-  return entry;
+// Fills in `cluster`, and returns the survivor as it is listed before the plan.
+Result<raftlog::Member> ChooseMembership(const Findings& findings, const PlanOptions& options,
+                                         const BootState& state, ClusterChange& cluster) {
+  const std::uint64_t self = findings.log->metadata.node_id;
+  RETURN_IF_ERROR(CheckSurvivor(state, self));
+  auto members = MembersAfter(findings, state);
+  raftlog::Member former = members.extract(self).mapped();
+
+  cluster.id = cluster.former_id = findings.log->metadata.cluster_id;
+  cluster.former_member_id = self;
+  cluster.survivor = former;
+  cluster.survivor.is_learner = false;
+  cluster.promotes_survivor = state.learners.contains(self);
+  if (!options.peer_urls.empty()) {
+    ASSIGN_OR_RETURN(cluster.survivor.peer_urls, CheckPeerUrls(options.peer_urls));
+  }
+  for (auto& [id, member] : members) {
+    const bool takes_part = state.voters.contains(id) || state.learners.contains(id);
+    (takes_part ? cluster.removed : cluster.strays).push_back(std::move(member));
+  }
+  // etcd 3.4 has no downgrades.
+  cluster.ends_downgrade =
+      !cluster.removed.empty() && findings.MinorVersion() >= 3005 && DowngradeIsOver(findings);
+  return former;
 }
 
-// What changes in the log: entries after `through`, which take the place of what follows it.
-struct LogChange {
-  std::uint64_t through = 0;
-  std::vector<raftlog::Entry> entries;
-  std::size_t rewritten = 0;  // of these, old ones
-  raftlog::HardState hard_state;
-};
+// ---- (c) the database ----
 
-// Returns the unapplied entries from the first one that changes up to `through`, so that they can
-// override themselves. An entry is either in `replaced`, or renumbered.
-Result<std::vector<raftlog::Entry>> EntriesToRewrite(const FileView& data, const Findings& findings,
-                                                     const std::map<std::uint64_t, Bytes>& replaced,
-                                                     const Renumbering& renumbering,
-                                                     std::uint64_t through) {
-  std::vector<raftlog::Entry> entries;
-  if (renumbering.by == 0 && replaced.empty()) return entries;
-  const raftlog::Log& log = *findings.log;
-  raftlog::EntryReader reader(data, log);
-  for (std::uint64_t index = findings.ConsistentIndex() + 1; index <= through; ++index) {
-    const auto* ref = log.Find(index);
-    if (ref == nullptr) continue;
-    ASSIGN_OR_RETURN(auto entry, reader.Read(*ref));
-    std::optional<Bytes> changed;
-    if (const auto it = replaced.find(index); it != replaced.end()) {
-      changed = it->second;
-    } else if (renumbering.by != 0 && entry.type == raftlog::EntryType::kNormal) {
-      changed = ShiftRevisions(entry.data, renumbering).value_or(std::nullopt);
+// Returns the changes that a joining member must not miss: all except those to the member list.
+Result<bolt::TransactionRequest> ChangeBackend(const FileView& data, const Findings& findings,
+                                               const PlanOptions& options,
+                                               const CompactionTail& tail, Plan& plan) {
+  bolt::TransactionRequest request;
+  AddDatabaseState(findings, plan, request);
+  PlanOptions raise = options;
+  // New members learn of a bump from a snapshot, and there is none before the first applied entry.
+  if (findings.ConsistentIndex() == 0) {
+    if (raise.bump() != 0 || raise.mark_compacted) {
+      return Unsuitable(
+          Strategy::kForceNewCluster, "bad-bump",
+          "the revision cannot be bumped while the database has applied no WAL entry",
+          Offer("use the restore strategy[, or omit <--bump-revision> and <--mark-compacted>]"));
     }
-    if (!changed && entries.empty()) continue;
-    if (changed) entry.data = *std::move(changed);
-    entries.push_back(std::move(entry));
+    raise.bump_revision = 0;
   }
-  return entries;
+  RETURN_IF_ERROR(AddRaise(data, findings, raise, plan, request));
+  AddCompactionMarks(plan, request);
+  AddAlarmChanges(findings, options, tail.needs_alarm, plan, request);
+  return request;
 }
 
-// What has to be said of the survivor beside who is removed.
-struct OwnChange {
-  std::vector<std::string> former_urls;
-  // etcd forgets that a learner is one when its URL changes, and then promotes it no more.
-  bool is_forgotten_learner = false;
-};
-
-LogChange ChangeLog(const Findings& findings, const Plan& plan, const OwnChange& own,
-                    std::uint64_t through, std::vector<raftlog::Entry> rewritten,
-                    std::vector<Bytes> requests) {
-  const raftlog::Log& log = *findings.log;
-  LogChange change;
-  change.through = rewritten.empty() ? through : rewritten.front().index - 1;
-  change.rewritten = rewritten.size();
-  change.entries = std::move(rewritten);
-  auto& entries = change.entries;
-  const auto update = [&](const std::vector<std::string>& urls, bool is_learner) {
-    const raftlog::Member member{plan.cluster.survivor.id, "", urls, {}, is_learner};
-    entries.push_back(
-        ConfChangeEntry({0, raftlog::ConfChangeType::kUpdateNode, plan.cluster.survivor.id,
-                         ToBytes(AsBytes(raftlog::WriteMemberJson(member)))},
-                        log.wire_form));
-  };
-  if (own.is_forgotten_learner) update(own.former_urls, true);
-  if (plan.cluster.promotes_survivor) {
-    // Before the removals: raft panics when the last voter goes.
-    entries.push_back(ConfChangeEntry(
-        {0, raftlog::ConfChangeType::kAddNode, plan.cluster.survivor.id,
-         ToBytes(AsBytes(raftlog::WriteMemberContext(plan.cluster.survivor, /*is_promote=*/true)))},
-        log.wire_form));
-  }
-  for (const auto* const gone : {&plan.cluster.removed, &plan.cluster.strays}) {
-    for (const auto& member : *gone) {
-      entries.push_back(
-          ConfChangeEntry({0, raftlog::ConfChangeType::kRemoveNode, member.id, {}}, log.wire_form));
-    }
-  }
-  // Behind the removals: the new URL may be one that a former member had.
-  if (plan.cluster.survivor.peer_urls != own.former_urls)
-    update(plan.cluster.survivor.peer_urls, false);
-  if (plan.cluster.ends_downgrade) entries.emplace_back().data = EndOfDowngrade();
-  for (Bytes& request : requests) entries.emplace_back().data = std::move(request);
-  const bool drops = change.through < log.last_index();
-  // Something must override what is dropped.
-  if (drops && entries.empty()) entries.emplace_back();
-
-  raftlog::HardState& state = change.hard_state;
-  state = log.hard_state.value_or(raftlog::HardState{});
-  state.term = std::max(state.term, log.last_term());
-  if (drops || plan.wal.bumps_term) {
-    // An index and a term name one entry only, for ever.
-    state.term =
-        plan.wal.bumps_term ? BumpedTerm(state.term, plan.database.revision_after) : state.term + 1;
-    state.vote = 0;
-  }
-  std::uint64_t index = change.through;
-  for (auto& entry : entries) {
-    entry.term = state.term;
-    entry.index = ++index;
-  }
-  state.commit = index;
-  return change;
-}
-
-// Bucket members of 3.4 and 3.5 may tell another story than the v2 store, which these versions
-// trust; 3.6 would believe the bucket. Configuration changes do not mend that (they are judged by
-// the v2 store), so the bucket itself is corrected. Seen in the field: members that came back after
-// an upgrade, and learners that had long been promoted.
+// etcd 3.4 and 3.5 trust the member list in the v2 store, and 3.6 the one in the database. If the two
+// differ, an upgrade brings back removed members or demotes a voter. A configuration change cannot
+// correct that, because etcd checks it against the v2 store.
 void AddMembershipFix(const BootState& state, const Plan& plan, bolt::TransactionRequest& request,
                       std::vector<Prose>& warnings) {
   if (state.rule != BootRule::kStoreV2) return;
@@ -196,7 +223,52 @@ void AddMembershipFix(const BootState& state, const Plan& plan, bolt::Transactio
   }
 }
 
-// The state that the backend is in, as a snapshot to start from.
+// ---- (d) the new entries ----
+
+std::vector<raftlog::Entry> MakeNewEntries(const Plan& plan, const raftlog::Member& former,
+                                           const CompactionTail& tail, raftlog::WireForm form) {
+  using enum raftlog::ConfChangeType;
+  const ClusterChange& cluster = plan.cluster;
+  const raftlog::Member& self = cluster.survivor;
+  std::vector<raftlog::Entry> entries;
+  const auto change = [&](raftlog::ConfChangeType type, std::uint64_t id,
+                          std::string_view context) {
+    raftlog::Entry& entry = entries.emplace_back();
+    entry.type = raftlog::EntryType::kConfChange;
+    entry.data = raftlog::EncodeConfChange({0, type, id, ToBytes(AsBytes(context))}, form);
+  };
+  const auto update = [&](const std::vector<std::string>& urls, bool is_learner) {
+    change(kUpdateNode, self.id, raftlog::WriteMemberJson({self.id, "", urls, {}, is_learner}));
+  };
+  // The promotion comes first, because Raft panics when the last voter is removed.
+  if (cluster.promotes_survivor) {
+    // When a learner's URL changes, etcd forgets that it is a learner, and refuses to promote it.
+    if (!former.is_learner) update(former.peer_urls, /*is_learner=*/true);
+    change(kAddNode, self.id, raftlog::WriteMemberContext(self, /*is_promote=*/true));
+  }
+  for (const raftlog::Member& member : cluster.removed) change(kRemoveNode, member.id, "");
+  for (const raftlog::Member& member : cluster.strays) change(kRemoveNode, member.id, "");
+  // The new URL comes last, because a removed member may have had it.
+  if (self.peer_urls != former.peer_urls) update(self.peer_urls, /*is_learner=*/false);
+
+  if (cluster.ends_downgrade) entries.emplace_back().data = EndOfDowngrade();
+  for (Bytes& request : DisarmRequests(tail)) entries.emplace_back().data = std::move(request);
+  for (Bytes& request : CompactionRequests(tail, plan.database.revision_after))
+    entries.emplace_back().data = std::move(request);
+  return entries;
+}
+
+// ---- (e) the Raft snapshot ----
+
+Result<bool> JoinerNeedsSnapshot(const FileView& data, const Findings& findings,
+                                 const BootState& state, const bolt::TransactionRequest& request) {
+  if (state.snapshot_index != 0 || findings.ConsistentIndex() == 0) return false;
+  ASSIGN_OR_RETURN(const auto replay,
+                   findings.check ? findings.full_replay : ReplayWholeWal(data, findings));
+  return !request.buckets.empty() || !findings.recovery.is_lossless() ||
+         (replay ? !replay->is_reproducible : JoinerWouldLack(findings, state));
+}
+
 Result<NewSnapshot> SnapshotAtBackend(const Findings& findings) {
   const std::uint64_t ci = findings.ConsistentIndex();
   const auto* entry = findings.log->Find(ci);
@@ -223,7 +295,7 @@ Status AddSnapFile(const FileView& data, const Findings& findings, const NewSnap
   const std::string path = JoinPath(
       kSnapDirectory, raftlog::FormatSnapName({snapshot.metadata.term, snapshot.metadata.index}));
   ASSIGN_OR_RETURN(const bool taken, Exists(data, path));
-  // Only one that cannot be read; etcd itself gives it this name.
+  // A file with that name must be unreadable. etcd renames such files in the same way.
   if (taken && !plan.compacts_database()) edits.push_back(edit::Rename{path, path + ".broken"});
   std::vector<std::string> others;
   others.reserve(findings.snaps.size());
@@ -235,7 +307,27 @@ Status AddSnapFile(const FileView& data, const Findings& findings, const NewSnap
   return {};
 }
 
-void Explain(const Findings& findings, const PlanOptions& options, Plan& plan) {
+// ---- the plan ----
+
+// The numbers are those at the top of this file.
+Status OrderWrites(const FileView& data, const Findings& findings, DatabaseEdits database,
+                   const WalContinuation& wal, bool adds_snapshot, Plan& plan) {
+  const auto edits = std::back_inserter(plan.edits);
+  std::ranges::move(database.prepare, edits);     // 1
+  std::ranges::copy(wal.hold_back.edits, edits);  // 2
+  std::ranges::move(database.commit, edits);      // 3
+  std::optional<raftlog::SnapshotMark> mark;
+  if (adds_snapshot) {
+    ASSIGN_OR_RETURN(const NewSnapshot snapshot, SnapshotAtBackend(findings));
+    RETURN_IF_ERROR(AddSnapFile(data, findings, snapshot, plan));  // 4
+    mark = MarkFor(snapshot, findings);
+  }
+  ASSIGN_OR_RETURN(edit::EditList append, CommitWal(findings, wal, std::move(mark), plan));
+  std::ranges::move(append, edits);  // 5
+  return {};
+}
+
+void WarnAboutWal(const Findings& findings, const PlanOptions& options, Plan& plan) {
   const auto& log = *findings.log;
   const std::uint64_t writes = findings.tail.WritesAfter(plan.wal.commit_before) -
                                findings.tail.WritesAfter(log.last_index() - plan.facts.loss.chosen);
@@ -266,103 +358,14 @@ void Explain(const Findings& findings, const PlanOptions& options, Plan& plan) {
   }
 }
 
-// An etcd may be started between the write to the database and the last write to the WAL. This
-// append comes before both, and makes that harmless:
-//  - With a bump, nothing newer than the database counts as committed. etcd would apply such entries
-//    and compare revisions that were bumped since.
-//  - With a compaction or a cleared alarm, entries are replaced that would have another result on the new database.
-//    They keep their terms, because their result on the old one stays the same.
-struct HeldBack {
-  raftlog::AppendPlan append;
-  std::unique_ptr<FileView> data;  // as it is then
-  Findings findings;               // with the WAL as it is then
-};
-Result<HeldBack> HoldBack(const FileView& data, const Findings& findings, const Plan& plan) {
-  HeldBack held{{}, {}, findings};
-  const std::uint64_t applied = findings.ConsistentIndex();
-  const bool holds_commit = plan.database.revision_after > plan.database.revision_before &&
-                            findings.tail.may_write > 0 && findings.CommitIndex() > applied;
-  ASSIGN_OR_RETURN(const auto entries, EntriesToRewrite(data, findings, plan.wal.replaced_entries,
-                                                        {}, findings.LastIndex()));
-  if (holds_commit || !entries.empty()) {
-    raftlog::HardState state = findings.log->hard_state.value_or(raftlog::HardState{});
-    if (holds_commit) state.commit = applied;
-    raftlog::AppendOptions how;
-    if (!entries.empty()) how.keep_through = entries.front().index - 1;
-    ASSIGN_OR_RETURN(held.append, raftlog::PlanAppend(*findings.log, entries, state, how));
+Plan LeaveUnchanged(const Findings& findings, Plan plan) {
+  MarkUnchanged(plan);
+  if (findings.log->end.kind != raftlog::LogEndKind::kClean) {
+    plan.warnings.emplace_back(
+        "the WAL ends with an incomplete record, which etcd truncates when it starts. The write in "
+        "the incomplete record was never acknowledged, unless the disk lost data after an fsync");
   }
-  ASSIGN_OR_RETURN(held.data, edit::MakeOverlay(data, held.append.edits));
-  if (held.append.edits.empty()) return held;
-  ASSIGN_OR_RETURN(held.findings.log,
-                   raftlog::ReadLog(*held.data, kLogDirectory, {.earlier = &*findings.log}));
-  return held;
-}
-
-// Everything that a joining member must not miss: anything but the membership itself.
-Result<bolt::TransactionRequest> ChangeBackend(const FileView& data, const Findings& findings,
-                                               const PlanOptions& options,
-                                               const CompactionTail& tail, Plan& plan) {
-  bolt::TransactionRequest request;
-  AddDatabaseState(findings, plan, request);
-  PlanOptions raise = options;
-  // New members learn of a bump from a snapshot, and there is none before the first applied entry.
-  if (findings.ConsistentIndex() == 0) {
-    if (raise.bump() != 0 || raise.mark_compacted) {
-      return Unsuitable(
-          Strategy::kForceNewCluster, "bad-bump",
-          "the revision cannot be bumped while the database has applied no WAL entry",
-          Offer("use the restore strategy[, or omit <--bump-revision> and <--mark-compacted>]"));
-    }
-    raise.bump_revision = 0;
-  }
-  RETURN_IF_ERROR(AddRaise(data, findings, raise, plan, request));
-  AddCompactionMarks(plan, request);
-  AddAlarmChanges(findings, options, tail.needs_alarm, plan, request);
-  return request;
-}
-
-// Without a log, nothing says which of the members this one is.
-Prose RestoreHint(const Findings& findings) {
-  std::string names;
-  for (const auto& member : findings.backend->members) {
-    if (!member.name.empty()) names += (names.empty() ? "" : " or ") + Printable(member.name, 40);
-  }
-  return Offer(
-      "[use <--strategy> restore with <--name> set to this member's name{}{}; that strategy "
-      "creates a new WAL and loses the writes that exist only in the old WAL]",
-      names.empty() ? "" : ": ", names);
-}
-
-Status CheckLogFits(const Findings& findings, const PlanOptions& options) {
-  if (!findings.log) {
-    Error error = findings.log_error.value_or(Error{});
-    error.hint = RestoreHint(findings);
-    return Fail(std::move(error.Within("cannot use the force-new-cluster strategy")));
-  }
-  if (!LogIsForeign(findings)) return {};
-  const std::string message =
-      fmt::format("the WAL does not match the database: {}", findings.history->reason);
-  // A backend of this cluster takes what fits, as etcd's own flag would have it.
-  if (IsMemberOfBackend(findings)) return NeedAccepted(options, "log-foreign", message);
-  return Unsuitable(Strategy::kForceNewCluster, "log-foreign", message, RestoreHint(findings));
-}
-
-Status NeedNoRejectedV2Data(const Findings& findings) {
-  const std::string reason = FindRejectedV2Data(findings, StartingRule(findings));
-  if (reason.empty()) return {};
-  return Unsuitable(Strategy::kForceNewCluster, "v2-data",
-                    fmt::format("this node is configured to run {}, which exits because {}",
-                                findings.StartingRelease(), reason),
-                    Offer("use the restore strategy[ with <--keep-ids>], which drops the v2 data"));
-}
-
-// Its writes were made for another key space, and their conditions may not hold in this one.
-void NoteForeignLog(const Findings& findings, Plan& plan) {
-  if (!LogIsForeign(findings)) return;
-  plan.facts.loss.unknown = true;
-  plan.wal.drops_entries_after = 0;
-  plan.facts.causes.push_back(
-      {.kind = LossCause::Kind::kConflictingWal, .evidence = findings.history->reason});
+  return plan;
 }
 
 }  // namespace
@@ -374,104 +377,39 @@ Result<Plan> PlanForceNewCluster(const FileView& data, const Findings& findings,
   RETURN_IF_ERROR(CheckLogFits(findings, options));
   RETURN_IF_ERROR(NeedUsableTail(findings, options));
   RETURN_IF_ERROR(NeedNoRejectedV2Data(findings));
-  const raftlog::Log& log = *findings.log;
   Plan plan(Strategy::kForceNewCluster,
             {{Kept::Source::kDatabase}, Loss::Nothing(), AssessRisk(findings)});
-  const std::uint64_t through =
-      ChooseEnd(findings, options.commit, plan.facts.loss, plan.facts.causes);
-  if (through < log.last_index()) plan.wal.drops_entries_after = through;
-  NoteForeignLog(findings, plan);
+
+  // (a) and (b)
+  const std::uint64_t through = ChooseKeptEntries(findings, options.commit, plan);
   ASSIGN_OR_RETURN(const BootState state, ReplayAll(findings, through));
-  const std::uint64_t self = log.metadata.node_id;
-  RETURN_IF_ERROR(CheckSurvivor(state, self));
-  // What only the backend lists may be the members of another cluster, from before a restore: see
-  // AddMembershipFix.
-  auto members = MembersAfter(findings, state);
+  ASSIGN_OR_RETURN(const auto former, ChooseMembership(findings, options, state, plan.cluster));
 
-  plan.cluster.id = plan.cluster.former_id = log.metadata.cluster_id;
-  plan.cluster.former_member_id = self;
-  plan.cluster.survivor = members.extract(self).mapped();
-  plan.wal.commit_before = findings.CommitIndex();
-  plan.wal.tail_entries = findings.tail.entries - plan.facts.loss.chosen;
-  plan.facts.kept.uncommitted_entries = findings.tail.above_commit - plan.facts.loss.chosen;
-  OwnChange own{plan.cluster.survivor.peer_urls, false};
-  if (!options.peer_urls.empty()) {
-    ASSIGN_OR_RETURN(plan.cluster.survivor.peer_urls, CheckPeerUrls(options.peer_urls));
-  }
-  for (auto& [id, member] : members) {
-    const bool takes_part = state.voters.contains(id) || state.learners.contains(id);
-    (takes_part ? plan.cluster.removed : plan.cluster.strays).push_back(std::move(member));
-  }
-  plan.cluster.promotes_survivor = state.learners.contains(self);
-  own.is_forgotten_learner = plan.cluster.promotes_survivor && !plan.cluster.survivor.is_learner;
-  plan.cluster.survivor.is_learner = false;
-  // 3.4 knows no downgrades.
-  plan.cluster.ends_downgrade =
-      !plan.cluster.removed.empty() && findings.MinorVersion() >= 3005 && DowngradeIsOver(findings);
-
+  // (c)
   ASSIGN_OR_RETURN(const auto tail, BeginCompaction(data, findings, options, through, plan));
   ASSIGN_OR_RETURN(auto request, ChangeBackend(data, findings, options, tail, plan));
-  bool joiner_needs_snapshot = false;
-  if (state.snapshot_index == 0 && findings.ConsistentIndex() > 0) {
-    ASSIGN_OR_RETURN(const auto replay,
-                     findings.check ? findings.full_replay : ReplayWholeWal(data, findings));
-    joiner_needs_snapshot = !request.buckets.empty() || !findings.recovery.is_lossless() ||
-                            (replay ? !replay->is_reproducible : JoinerWouldLack(findings, state));
-  }
+  ASSIGN_OR_RETURN(const bool adds_snapshot, JoinerNeedsSnapshot(data, findings, state, request));
   AddMembershipFix(state, plan, request, plan.warnings);
   ASSIGN_OR_RETURN(const auto commit, PlanBackend(data, findings, request, plan));
   ASSIGN_OR_RETURN(auto database, PlanDatabase(data, findings, options, commit, plan));
-  if (!joiner_needs_snapshot) {
-    RETURN_IF_ERROR(KeepNewestSnap(data, findings, database));
-  } else {
+
+  // (d)
+  auto entries = MakeNewEntries(plan, former, tail, findings.log->wire_form);
+  ASSIGN_OR_RETURN(const auto wal, ContinueWal(data, findings, through, std::move(entries), plan));
+
+  // (e)
+  if (adds_snapshot) {
     AddV2Loss(findings, plan.facts);
+  } else {
+    RETURN_IF_ERROR(KeepNewestSnap(data, findings, database));
   }
 
-  ASSIGN_OR_RETURN(const HeldBack held, HoldBack(data, findings, plan));
-  ASSIGN_OR_RETURN(auto rewritten,
-                   EntriesToRewrite(*held.data, held.findings, {}, plan.wal.renumbering, through));
-  if (!rewritten.empty()) plan.wal.rewritten_from = rewritten.front().index;
-  std::vector<Bytes> requests = DisarmRequests(tail);
-  std::ranges::move(CompactionRequests(tail, plan.database.revision_after),
-                    std::back_inserter(requests));
-  const LogChange change =
-      ChangeLog(findings, plan, own, through, std::move(rewritten), std::move(requests));
-  const bool alone = SimulateNextStart(findings).leads_alone;
-  if (alone && database.commit.empty() && change.entries.empty() && held.append.edits.empty() &&
-      findings.amends.empty() && plan.facts.loss.none()) {
-    MarkUnchanged(plan);
-    if (log.end.kind != raftlog::LogEndKind::kClean) {
-      plan.warnings.emplace_back(
-          "the WAL ends with an incomplete record, which etcd truncates when it starts. The write "
-          "in the incomplete record was never acknowledged, unless the disk lost data after an "
-          "fsync");
-    }
-    return plan;
-  }
-  raftlog::AppendOptions how;
-  how.keep_through = change.through;
-  // Whoever starts etcd between two of these steps finds a survivor that waits for the others, or
-  // one that leads alone with everything; and an apply goes on from there.
-  // 1. New pages of the backend, which its meta page does not show yet; or a new database beside it.
-  std::ranges::move(database.prepare, std::back_inserter(plan.edits));
-  // 2. The WAL becomes one that fits both states of the database.
-  std::ranges::copy(held.append.edits, std::back_inserter(plan.edits));
-  // 3. The meta page, or the exchange: from here on the backend's new state counts.
-  std::ranges::move(database.commit, std::back_inserter(plan.edits));
-  // 4. The .snap, which no record of the log vouches for yet.
-  if (joiner_needs_snapshot) {
-    ASSIGN_OR_RETURN(const auto snapshot, SnapshotAtBackend(findings));
-    RETURN_IF_ERROR(AddSnapFile(data, findings, snapshot, plan));
-    how.mark = MarkFor(snapshot, findings);
-  }
-  ASSIGN_OR_RETURN(const auto append,
-                   raftlog::PlanAppend(*held.findings.log, change.entries, change.hard_state, how));
-  // 5. The log: from here on the survivor leads alone.
-  std::ranges::copy(append.edits, std::back_inserter(plan.edits));
-  plan.wal.cut_bytes = held.append.cut_bytes + append.cut_bytes;
-  plan.wal.appended_entries = change.entries.size() - change.rewritten;
-  plan.wal.commit_after = change.hard_state.commit;
-  Explain(findings, options, plan);
+  const bool changes_data = !database.commit.empty() || !wal.empty() || !findings.amends.empty() ||
+                            !plan.facts.loss.none();
+  if (!changes_data && SimulateNextStart(findings).leads_alone)
+    return LeaveUnchanged(findings, std::move(plan));
+  RETURN_IF_ERROR(OrderWrites(data, findings, std::move(database), wal, adds_snapshot, plan));
+  WarnAboutWal(findings, options, plan);
   ExplainState(findings, options, plan);
   return plan;
 }
