@@ -137,7 +137,7 @@ bool ProposeMerge(Examined& examined, const std::string& from, const std::option
                   const RequestFor& request_for, session::Observer& observer) {
   if (!examined.proposal || examined.proposal->outcome.backup) return false;
   const etcd::PlanFacts& before = examined.proposal->outcome.plan->facts;
-  if (!before.loss.unproven || (before.has_supplied() && before.loss.has_upper_bound()))
+  if ((other && !before.loss.unproven) || (before.has_supplied() && before.loss.has_upper_bound()))
     return false;
   session::Request request = request_for(examined.place);
   request.command = session::Command::kPlan;
@@ -221,7 +221,7 @@ void WeighBackups(Examined& examined, const RequestFor& request_for, session::Ob
     return std::ranges::find(ways, found.From(examined.place.disk), &etcd::WayOut::source);
   });
   const auto may_be_latest = [](const etcd::WayOut& way) {
-    return way.kind == etcd::WayOut::Kind::kRestore && !way.lacks_saved_writes;
+    return way.kind == etcd::WayOut::Kind::kRestore && !way.lacks_saved_writes();
   };
   examined.has_latest_backup =
       examined.backups.size() == 1 || std::ranges::count_if(ways, may_be_latest) == 1;
@@ -229,8 +229,8 @@ void WeighBackups(Examined& examined, const RequestFor& request_for, session::Ob
   const auto& own = examined.proposal;
   if (own ? own->outcome.backup || own->outcome.nothing_to_do() : !IsBeyondRepair(examined)) return;
   for (const etcd::WayOut& way : ways) {
-    if (way.kind == etcd::WayOut::Kind::kRepair || way.gives_up_objects) return;
-    if (!way.is_related) continue;
+    if (way.kind == etcd::WayOut::Kind::kRepair || way.gives_up_objects()) return;
+    if (!way.is_related()) continue;
     if (way.kind == etcd::WayOut::Kind::kMerge) {
       if (ProposeMerge(examined, way.source, std::nullopt, request_for, observer)) return;
       continue;

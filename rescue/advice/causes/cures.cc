@@ -5,7 +5,6 @@
 #include "rescue/advice/causes/may_apply.h"
 #include "rescue/advice/causes/rejoin_facts.h"
 #include "rescue/common/base/step_list.h"
-#include "rescue/etcd/compare/ways_out.h"
 
 namespace rescue::causes {
 namespace {
@@ -22,16 +21,14 @@ StepCommand IntoReport(StepCommand diagnose, std::string file) {
   return diagnose;
 }
 
-// A diagnosis has read no backup, so that way comes last. A repair counts unless it is known to fail.
-etcd::WayOut FindBestWayOut(const Situation& s) {
-  std::optional<etcd::OwnRepair> repair;
-  if (s.has_data() && !s.data.repair.is_possible.is_no()) repair = {.loss = s.data.repair.loss};
-  std::vector<etcd::OtherSource> sources = {
-      {.label = "BACKUP", .loss = "all writes after the backup"}};
-  if (const OtherCopy* const base = FindBaseCopy(s)) {
-    sources.push_back({.label = base->path + "/snap/db", .is_member = true, .replays_wal = true});
-  }
-  return etcd::ListWaysOut(repair, sources).front();
+// A diagnosis has read no backup, so a repair counts unless it is known to fail.
+bool MayBeRepaired(const Situation& s) {
+  return s.has_data() && !s.data.repair.is_possible.is_no();
+}
+
+// Returns an intact database that this member's WAL continues, unless the repair loses nothing.
+const OtherCopy* FindBetterBase(const Situation& s) {
+  return MayBeRepaired(s) && s.data.repair.loss.empty() ? nullptr : FindBaseCopy(s);
 }
 
 // Replaces the cure by the way past a refusal.
@@ -86,14 +83,13 @@ Cause WithInquiry(const Situation& s, Cause cause, std::string question) {
 
 Cause WithApply(const Situation& s, Cause cause) {
   const Repair& repair = s.data.repair;
-  const etcd::WayOut way = FindBestWayOut(s);
-  const bool restores = way.kind != etcd::WayOut::Kind::kRepair;
+  const OtherCopy* const base = FindBetterBase(s);
+  const bool restores = base != nullptr || !MayBeRepaired(s);
   const auto permit =
       MayApply(s, {.restores_backup = restores, .compacts = s.data.alarms.no_space});
   if (!permit) return WithRefusal(std::move(cause), permit.error());
-  if (way.kind == etcd::WayOut::Kind::kRepairOnBase) {
-    cause.note = Say(
-        fmt::format("this WAL continues the intact database in {}", FindBaseCopy(s)->data.label));
+  if (base != nullptr) {
+    cause.note = Say(fmt::format("this WAL continues the intact database in {}", base->data.label));
   } else if (restores && s.has_data()) {
     cause.note = Say("this data cannot be repaired: restore a backup, or recover another member");
   }
@@ -287,8 +283,8 @@ Steps ConfirmedStop(const Situation& s) {
 Steps ApplySteps(const Situation& s) {
   if (!s.has_data() && s.MayUseOtherDirectory()) return {};
   const Repair& repair = s.data.repair;
-  const etcd::WayOut way = FindBestWayOut(s);
-  const bool restores = way.kind != etcd::WayOut::Kind::kRepair;
+  const OtherCopy* const base = FindBetterBase(s);
+  const bool restores = base != nullptr || !MayBeRepaired(s);
   // apply takes over only from an etcd that waits for lost members, or that keeps crashing.
   const bool stays = s.responds() || (s.process.is_running && s.self.reach == Reach::kNoAnswer);
   // It also refuses beside a connection to a member, which can outlast that member's machine.
@@ -297,8 +293,8 @@ Steps ApplySteps(const Situation& s) {
   const bool must_stop =
       stays && (restores || repair.needs_stopped_etcd || s.voters == 1 || has_dead_connection);
   Steps steps = must_stop ? s.commands.stop : Steps();
-  if (way.kind == etcd::WayOut::Kind::kRepairOnBase) {
-    const CommandOption from[] = {{"--from", way.source}};
+  if (base != nullptr) {
+    const CommandOption from[] = {{"--from", base->path + "/snap/db"}};
     steps.push_back(OwnCommand(s, Action::kApply, from));
     return steps;
   }

@@ -23,8 +23,13 @@ Result<KeyspaceWriter> KeyspaceWriter::Open(FileSystem& files, std::string path)
     files.StartWriting(path, offset, bytes.size());
     return {};
   };
+  return Open(std::move(file), std::move(write));
+}
+
+Result<KeyspaceWriter> KeyspaceWriter::Open(std::unique_ptr<ReadableFile> file,
+                                            bolt::BucketAppender::Sink sink) {
   ASSIGN_OR_RETURN(auto appender, bolt::BucketAppender::Open(*file, std::string(etcd::kKeyBucket),
-                                                             std::move(write)));
+                                                             std::move(sink)));
   ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(*file));
   ASSIGN_OR_RETURN(const auto bounds, etcd::ReadRevisionBounds(database));
   auto last = etcd::DecodeRevision(appender.last_key()).value_or(etcd::Revision{});

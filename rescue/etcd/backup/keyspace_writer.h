@@ -20,6 +20,9 @@ class KeyspaceWriter {
   // `path` is a backend that nobody else uses; `files` must outlive the writer. Errors: those of
   // bolt::BucketAppender::Open; "bad-key-record" when the last record is none.
   static Result<KeyspaceWriter> Open(FileSystem& files, std::string path);
+  // The same, but the new pages go to `sink`.
+  static Result<KeyspaceWriter> Open(std::unique_ptr<ReadableFile> file,
+                                     bolt::BucketAppender::Sink sink);
 
   // In the order of revisions. Error (kDataDamaged): "delta-order" for a change that does not come
   // after the one before it, or after what the backend holds.

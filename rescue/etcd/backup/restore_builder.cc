@@ -95,9 +95,11 @@ Status RestoreBuilder::Build(FileSystem& data, const edit::BuildDirectory& edit)
     RETURN_IF_ERROR(CopyBase(source, data, backend));
     return ApplyDeltas(source, data, backend, reading);
   }));
-  // Without a matching checksum, only the keys can vouch for the copy.
-  const auto keys =
-      source_.moment.keys || built_.digest_matches ? source_.moment.keys : ReadKeys(used);
+  // Without a matching checksum, only the keys can vouch for the copy. Those of a chain that was
+  // skipped do not count.
+  const auto keys = used.moment.keys || (built_.digest_matches && !source_.moment.keys)
+                        ? used.moment.keys
+                        : ReadKeys(used);
   if (keys) built_.promised.keys = {keys};
   const Status finished = FinishMember(
       data, edit.path, [&] { return is_copied ? data.Open(backend) : OpenPlainBase(used); });

@@ -115,7 +115,8 @@ Status ExplainLossByContents(const FileView& data, const etcd::Findings& old, co
   ASSIGN_OR_RETURN(restore.parting, CompareWithBackup(data, old, source));
   const etcd::Parting& parting = *restore.parting;
   const etcd::OwnPart& lost = parting.first;
-  restore.is_other_past = !parting.is_one_history() && (lost.matters() || lost.writes.at_least > 0);
+  const bool is_one_history = parting.is_one_history() || parting.has_only_wrong_values;
+  restore.is_other_past = !is_one_history && (lost.matters() || lost.writes.at_least > 0);
   restore.loses_keys = lost.matters() && !lost.writes.none() && !lost.only_lags;
   facts.loss = etcd::Loss::Nothing();
   facts.loss.users = lost.has_own_users;
@@ -138,11 +139,12 @@ Status ExplainLossByContents(const FileView& data, const etcd::Findings& old, co
   }
   facts.replaced = lost;
   if (lost.writes.none() || lost.only_lags) return {};
+  if (parting.has_only_wrong_values && lost.writes.at_least == 0) return {};
   // A revision bump is a fork too, but does not make the backup another history's.
-  facts.causes.push_back({parting.is_one_history() || parting.second.none() ? kMemberIsNewer
-                          : !parting.differs                                ? kUnknownHistory
-                          : parting.has_common_past                         ? kDivergedHistory
-                                                                            : kOtherCluster});
+  facts.causes.push_back({is_one_history || parting.second.none() ? kMemberIsNewer
+                          : !parting.differs                      ? kUnknownHistory
+                          : parting.has_common_past               ? kDivergedHistory
+                                                                  : kOtherCluster});
   return {};
 }
 
@@ -200,6 +202,17 @@ void ExplainEntriesBeyondWal(const FileView& data, const etcd::Findings& old,
   // The newest pages of the database may be among the corrupt ones.
   facts.loss.unknown = true;
   facts.causes.push_back({kBeyondWal, entries, old.LastIndex()});
+}
+
+void AddDamageOfBackup(const Source& source, etcd::PlanFacts& facts) {
+  const SnapshotDamage& damage = source.damage;
+  if (damage.evidence.empty()) return;
+  facts.causes.insert(facts.causes.begin(), {.kind = kCorruptBackup, .evidence = damage.evidence});
+  facts.loss.unproven = true;
+  facts.loss.writes += damage.keys.size();
+  facts.loss.keys += damage.keys.size();
+  if (damage.keys.empty()) facts.loss.GiveUpBound();
+  for (const std::string& key : damage.keys) facts.affected_keys.Add(key, etcd::Harm::kCorrupt);
 }
 
 }  // namespace rescue::backup

@@ -22,4 +22,7 @@ std::uint64_t CountEntriesBeyondWal(const FileView& data, const etcd::Findings& 
 // For a restore that replays the member's WAL: adds those entries to the loss.
 void ExplainEntriesBeyondWal(const FileView& data, const etcd::Findings& old, RestorePlan& restore);
 
+// Adds Source::damage to the loss.
+void AddDamageOfBackup(const Source& source, etcd::PlanFacts& facts);
+
 }  // namespace rescue::backup

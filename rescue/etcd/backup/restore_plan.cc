@@ -156,8 +156,8 @@ Status CarryLog(const FileView& both, const etcd::Findings& findings, const Sour
   const std::string reason =
       findings.backend_error ? findings.backend_error->message : etcd::WhyNotCarried(findings);
   if (!reason.empty()) {
-    restore.plan.warnings.push_back(
-        "this member's WAL cannot be replayed on top of the restored database: " + reason);
+    restore.plan.AddNote("this member's WAL cannot be replayed on top of the restored database: " +
+                         reason);
     return {};
   }
   ASSIGN_OR_RETURN(const bool may_replace,
@@ -170,24 +170,15 @@ Status CarryLog(const FileView& both, const etcd::Findings& findings, const Sour
     restore.options.mark_compacted = true;
   }
   ASSIGN_OR_RETURN(const bool names_bumped, etcd::WasRaisedSince(both, findings));
-  const std::uint64_t rescued_at =
-      std::max(findings.LedAloneFrom(), etcd::LastEntryBeforeRescue(*findings.log));
-  if (names_bumped || (rescued_at != 0 && rescued_at >= findings.ConsistentIndex())) {
-    restore.options.bump_revision.reset();
-    restore.options.mark_compacted = restore.options.wal_spans_bumps = true;
-  }
+  restore.options.wal_spans_bumps = names_bumped || etcd::FindUnappliedRescue(findings) != 0;
   ASSIGN_OR_RETURN(auto member, etcd::PlanNewMember(both, findings, restore.options));
   RETURN_IF_ERROR(etcd::CountLoss(both, findings, member.plan));
   restore.plan = std::move(member.plan);
   restore.carries_log = true;
   etcd::PromiseState(findings, restore.plan);
-  std::string replaced = "this member's database is corrupt or missing, so it is replaced";
-  if (const std::uint64_t entries = restore.plan.wal.carried_entries; entries > 0) {
-    replaced += fmt::format(
-        "; the {} of this member's WAL {} replayed on top of the restored database",
-        Plural(entries, "# later entry", "# later entries"), Plural(entries, "is", "are"));
-  }
-  restore.plan.warnings.insert(restore.plan.warnings.begin(), std::move(replaced));
+  restore.plan.AddNote(
+      "this member's database is corrupt or missing, so it is replaced, and its WAL is replayed on "
+      "top of the restored database");
   restore.options.bump_revision =
       restore.plan.database.revision_after - restore.plan.database.revision_before;
   restore.options.mark_compacted = restore.plan.database.lists_again && restore.options.bump() > 0;
@@ -246,10 +237,10 @@ void ChooseBumpForSidecar(const Source& source, bool recommend, RestorePlan& res
 void ExplainBackup(const Source& source, const etcd::PlanOptions& options, etcd::Plan& plan) {
   plan.database.lists_again = options.bump() > 0 && (options.mark_compacted || options.compact);
   plan.database.misleads_clients = !plan.database.lists_again;
-  plan.warnings.emplace_back(
+  plan.AddNote(
       "the cluster gets new IDs, so the old members cannot rejoin with their existing data");
   if (source.deltas.empty()) return;
-  plan.warnings.emplace_back(
+  plan.AddNote(
       "delta snapshots do not contain leases: if a key's lease was granted after the full "
       "snapshot, the key keeps its lease ID and never expires");
 }
@@ -344,6 +335,7 @@ Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* 
     ChooseBumpForSidecar(source, recommend || options.mark_compacted, restore);
     plan.database.revision_after = source.reached() + restore.options.bump();
   }
+  AddDamageOfBackup(source, plan.facts);
   // However the member is built, it has every write of the backup.
   plan.state.revision = std::max(plan.state.revision, source.reached());
   if (options.compact) RETURN_IF_ERROR(PlanCompactedRestore(source, restore));

@@ -18,6 +18,7 @@ constexpr std::uint64_t kLogAndSnap = std::uint64_t{1} << 20;
 
 Status SetBase(const std::string& path, Source& source) {
   source.base_path = path;
+  source.base_revision.reset();
   ASSIGN_OR_RETURN(const auto stored, source.files->Open(path));
   ASSIGN_OR_RETURN(source.base, FindSnapshot(*stored, path, source.label));
   source.base_size = stored->size();
@@ -264,6 +265,18 @@ Result<Source> Avoid(const Source& source, const StoreObject& damaged, const Err
                   : Offer("<--to-revision> {}", left->reachable));
   }
   return Fail(std::move(error));
+}
+
+Result<Source> StartingFrom(Source source, const StoreObject& full) {
+  Store store = *source.store;
+  std::erase_if(store.objects, [&](const StoreObject& it) {
+    return it.name.kind == ObjectKind::kFull && it != full;
+  });
+  source.store = std::make_shared<const Store>(std::move(store));
+  source.files = std::make_shared<const WatchedView>(*source.beside);
+  ASSIGN_OR_RETURN(const Chain chain, NewestChain(*source.store));
+  RETURN_IF_ERROR(TakeChain(chain, source));
+  return source;
 }
 
 std::function<void(const StoreObject&, std::uint64_t)> ProgressOf(const Source& source,

@@ -21,6 +21,13 @@ struct SourceOptions {
   bool operator==(const SourceOptions&) const = default;
 };
 
+// Corruption that a snapshot has copied from its member, and that its checksum cannot show.
+struct SnapshotDamage {
+  std::string evidence;             // empty if none was found
+  bool is_fatal = false;            // The snapshot cannot be restored.
+  std::set<std::string> keys = {};  // if only their values are corrupt
+};
+
 struct Source {
   // Whatever is made of the source counts only when all of it could be read.
   std::shared_ptr<const WatchedView> files;
@@ -40,6 +47,7 @@ struct Source {
   // What may take the place of a damaged object: all others there. Null for a single file.
   std::shared_ptr<const Store> store;
   std::vector<std::string> avoided;  // damaged ones that were not needed, one line each
+  SnapshotDamage damage;             // set by FindSoundSource
   // The revision to end with; 0 for a snapshot file, which says so only inside.
   std::uint64_t target = 0;
   // Of the base, where it can be looked at without reading it all (not compressed).
@@ -65,6 +73,9 @@ bool SpeaksOfBackup(const Error& error);
 // Another way to the same revision, without an object that turned out to be damaged. Fails with
 // `reason`, and what can be reached in its hint, when there is none.
 Result<Source> Avoid(const Source& source, const StoreObject& damaged, const Error& reason);
+
+// Another full snapshot of the store, with the deltas that continue it without a gap.
+Result<Source> StartingFrom(Source source, const StoreObject& full);
 
 // What `work` makes of the source, or of Avoid's when an object of it is damaged. `work` is told
 // which object counts as the one that it reads, and sets it when it goes on to the next.

@@ -58,8 +58,16 @@ std::string ListGroups(const KeySet& keys, const GroupCounts& groups) {
   return JoinWithAnd(parts) + DescribeNamespaces(keys);
 }
 
-// "6 objects: 4 Secrets and 2 Deployments in shop". `qualifier` follows the noun.
-std::string DescribeKeys(const KeySet& keys, std::string_view qualifier = {}) {
+// ", which m0 may have deleted"
+std::string DescribeDoubt(const KeySet& keys, std::string_view kept, std::string_view verb) {
+  if (keys.uncertain == 0) return {};
+  return fmt::format(", {}which {} may have {}",
+                     keys.certain() == 0 ? "" : fmt::format("{} of ", keys.uncertain), kept, verb);
+}
+
+}  // namespace
+
+std::string DescribeKeys(const KeySet& keys, std::string_view qualifier) {
   GroupCounts groups = MergeGroups(keys, /*by_first_directory=*/false);
   if (groups.size() > kGroupsShown) groups = MergeGroups(keys, /*by_first_directory=*/true);
   const bool are_objects =
@@ -73,15 +81,6 @@ std::string DescribeKeys(const KeySet& keys, std::string_view qualifier = {}) {
   }
   return fmt::format("{}{}: {}", total, qualifier, ListGroups(keys, groups));
 }
-
-// ", which m0 may have deleted"
-std::string DescribeDoubt(const KeySet& keys, std::string_view kept, std::string_view verb) {
-  if (keys.uncertain == 0) return {};
-  return fmt::format(", {}which {} may have {}",
-                     keys.certain() == 0 ? "" : fmt::format("{} of ", keys.uncertain), kept, verb);
-}
-
-}  // namespace
 
 std::string DescribeKinds(const KeySet& keys) {
   return ListGroups(keys, MergeGroups(keys, /*by_first_directory=*/false));

@@ -20,6 +20,8 @@ std::string DescribeLoss(const OwnPart& lost, std::string_view kept,
 std::string DescribeMaybeDeleted(const OwnPart& part, std::string_view holder,
                                  std::string_view kept);
 
+// "6 objects: 4 Secrets and 2 Deployments in shop". `qualifier` follows the noun.
+std::string DescribeKeys(const KeySet& keys, std::string_view qualifier = {});
 // "4 Secrets and 2 Deployments in shop"
 std::string DescribeKinds(const KeySet& keys);
 

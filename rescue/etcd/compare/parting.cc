@@ -118,6 +118,7 @@ class CopyPair {
     const bool has_forked = FindFork();
     AddLogs();
     parting_.different_number = match_.different;
+    parting_.has_only_wrong_values = match_.different && !match_.forked && !match_.has_other_writes;
     parting_.first.is_restore = IsRecordedRestore(a_.copy, b_.copy);
     parting_.second.is_restore = IsRecordedRestore(b_.copy, a_.copy);
     const bool is_recorded = parting_.first.is_restore || parting_.second.is_restore;
@@ -285,9 +286,7 @@ class CopyPair {
   // A rescue of the other copy is a fork too, but it gives this one no writes of its own.
   bool MayBeEarlier(const PairSide& own, const PairSide& other, const OwnPart& part) const {
     if (!HaveCommonRecords()) return false;
-    const bool has_only_wrong_values =
-        match_.different && !match_.forked && !match_.has_other_writes;
-    if ((parting_.differs && !has_only_wrong_values) || logs_.breaks_raft) return false;
+    if ((parting_.differs && !parting_.has_only_wrong_values) || logs_.breaks_raft) return false;
     if (part.has_same_leader || part.only_lags) return true;
     const bool has_gone_on = own.copy.serves ? part.serves : own.copy.alone;
     return !has_gone_on && !HasOwnBump(own.copy, other.copy) && part.writes.at_least == 0;

@@ -79,7 +79,8 @@ struct Parting {
   bool is_explained = false;  // by the traces of a rescue or a restore, or by different cluster IDs
   // They have different data at the same point, whether by a fork or by corruption.
   bool differs = false;
-  bool only_differs = false;  // and nothing else shows a fork
+  bool only_differs = false;           // and nothing else shows a fork
+  bool has_only_wrong_values = false;  // of writes that both have, which shows corruption
   bool has_common_past = false;
   std::optional<std::uint64_t> different_number;  // KeyMatch::different
   OwnPart first;

@@ -249,7 +249,9 @@ class Recoverer {
       found_.recovery.supplement = std::move(result->supplement);
       // The tree stays as it is, but the scan has shown which of its values cannot be trusted.
       for (const auto& [key, harm] : result->loss.keys.names) {
-        if (harm == Harm::kLost) continue;
+        const bool is_routine =
+            harm == Harm::kUnverified || result->loss.keys.may_be_deleted.contains(key);
+        if (harm == Harm::kLost || (is_routine && SeemsIntact())) continue;
         found_.recovery.loss.keys.Add(key, harm == Harm::kCorrupt ? harm : Harm::kUnverified);
       }
       return std::nullopt;

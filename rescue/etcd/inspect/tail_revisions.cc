@@ -1,11 +1,42 @@
 #include "rescue/etcd/inspect/tail_revisions.h"
 
+#include "rescue/etcd/mvcc/bump.h"
+#include "rescue/etcd/mvcc/wal_window.h"
+
 namespace rescue::etcd {
 
 Result<bool> WasRaisedSince(const FileView& data, const Findings& findings) {
   const std::uint64_t reachable =
       std::max<std::uint64_t>(findings.backend->latest.main, 1) + findings.tail.may_write;
   return NeedsRenumbering(data, findings, {reachable, 1});
+}
+
+std::uint64_t FindUnappliedRescue(const Findings& findings) {
+  if (!findings.log) return 0;
+  const std::uint64_t entry =
+      std::max(findings.LedAloneFrom(), LastEntryBeforeRescue(*findings.log));
+  return entry >= findings.ConsistentIndex() ? entry : 0;
+}
+
+Result<UnreachedGuards> FindUnreachedGuards(const FileView& data, const Findings& findings) {
+  UnreachedGuards guards;
+  const std::uint64_t base = findings.backend->revision();
+  std::uint64_t writes = 0;
+  raftlog::EntryReader reader(data, *findings.log);
+  for (const raftlog::EntryRef& entry : findings.log->entries) {
+    if (entry.index <= findings.ConsistentIndex()) continue;
+    ASSIGN_OR_RETURN(const auto request, ReadKeyRequest(reader, entry));
+    if (!request || !request->MayWrite()) continue;
+    for (const SeenRevision& seen : SeenBy(*request)) {
+      if (seen.revision <= base + writes || seen.revision >= kRevisionLimit) continue;
+      guards.last_entry = entry.index;
+      guards.bump = std::max(guards.bump, seen.revision - base - writes);
+      if (guards.unexplained_entry == 0 && (seen.revision - base) % kRevisionUnit > writes)
+        guards.unexplained_entry = entry.index;
+    }
+    ++writes;
+  }
+  return guards;
 }
 
 Result<bool> NeedsRenumbering(const FileView& data, const Findings& findings,

@@ -25,7 +25,7 @@ struct Loss {
   bool unknown = false;         // more may be gone, which cannot be counted from here
   bool v2_keys = false;         // keys of the v2 API
   bool users = false;           // changes to users, roles or authentication
-  // Etcd itself has skipped writes: they are not there, whatever is done but for a rebuild.
+  // etcd has skipped writes of the WAL, or will when it replays them.
   bool skipped = false;
   bool diverged = false;    // The WAL and the database each hold writes, and one side is dropped.
   bool newer_data = false;  // Other files in the directory show a newer state.
@@ -37,6 +37,11 @@ struct Loss {
   // Whether older writes may be missing, and not only the end of the WAL.
   bool has_gaps() const { return pages > 0 || records > 0 || diverged || skipped || unproven; }
   bool has_upper_bound() const { return !is_unbounded && !unknown; }
+  // For a further loss of unknown size. The counts so far are no lower bounds.
+  void GiveUpBound() {
+    if (has_upper_bound()) writes = keys = 0;
+    is_unbounded = true;
+  }
   bool none() const { return *this == Nothing(); }
   bool operator==(const Loss&) const = default;
 
@@ -60,11 +65,14 @@ struct LossCause {
     kChangedRecords,     // `count` records differ from the WAL.
     kUnloggedRevisions,  // `count` revisions of the database, which a rebuild drops
     kV2Data,             // `evidence` is the release that rejects it, if there is one.
+    kUnknownBump,        // The WAL cannot be renumbered, as `entry` shows.
     // Between the member and a backup:
+    kCorruptBackup,
     kBeyondWal,    // `count` entries after `entry` are only in the corrupt database.
     kLaterWrites,  // `count` writes at most
     kNoLaterWrites,
     kNoLaterKeys,
+    kUncompared,
     kNoReadableDatabase,
     kUnmatchedWal,
     kMemberIsNewer,
@@ -81,7 +89,7 @@ struct LossCause {
   std::string evidence = {};    // what the inspection has found
   bool is_wal_corrupt = false;  // so that it may hide further writes
 
-  bool is_about_backup() const { return kind >= Kind::kBeyondWal; }
+  bool is_about_backup() const { return kind >= Kind::kCorruptBackup; }
 };
 
 // Acknowledged writes that may exist although this disk does not show them.

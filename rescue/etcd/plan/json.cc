@@ -303,6 +303,7 @@ json ToJson(const Plan& plan) {
                    {"reaches_revision", plan.state.revision},
                    {"warnings", plan.warnings},
                    {"refuses_writes", plan.database.refuses_writes}};
+  if (plan.facts.supplied) document["merged_from"] = plan.facts.supplied->from;
   if (plan.database.compaction) {
     document["compaction"] = ToJson(*plan.database.compaction);
     document["refuses_writes"] = plan.database.compaction->exceeds_quota();

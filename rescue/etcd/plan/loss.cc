@@ -117,7 +117,7 @@ void AddDatabaseLoss(const Findings& findings, Plan& plan) {
     plan.facts.causes.push_back({.kind = recovery.is_only_behind ? kCorruptWal : kCorruptDatabase,
                                  .evidence = recovery.cause});
     plan.facts.gaps = lacking.gaps;
-    std::ranges::copy(lacking.doubts, std::back_inserter(plan.warnings));
+    for (const std::string& doubt : lacking.doubts) plan.AddLastingWarning(doubt);
   }
   if (const std::uint64_t changed = findings.ChangedRevisions(); changed > 0) {
     // The same write may have been found by several checks.
@@ -150,7 +150,7 @@ Status CountLoss(const FileView& data, const Findings& findings, Plan& plan) {
   if (facts.HasCause(LossCause::Kind::kCorruptDatabase) && !facts.supplied) {
     plan.AddLastingWarning(
         Offer("even an old backup may reduce this loss[: repair with <--from> BACKUP <--merge> "
-              "instead]"));
+              "instead, after an undo if need be]"));
   }
   return {};
 }

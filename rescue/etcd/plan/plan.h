@@ -187,7 +187,12 @@ struct Plan {
   // One line each, for people.
   std::vector<Prose> warnings;
   std::vector<Prose> lasting_warnings;  // those of them that still apply after the change
+  std::vector<Prose> notes;             // those of them that need no action
 
+  void AddNote(const Prose& text) {
+    warnings.push_back(text);
+    notes.push_back(text);
+  }
   void AddLastingWarning(const Prose& text) {
     warnings.push_back(text);
     lasting_warnings.push_back(text);

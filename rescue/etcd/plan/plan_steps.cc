@@ -78,6 +78,40 @@ Renumbering FormerRaise(const Findings& findings) {
   return Raise(findings, above, backend.latest.main - above, above);
 }
 
+// A WAL that was written across a bump can be replayed on an older database only with a new bump,
+// to which its revisions are renumbered. Returns the options for that.
+Result<PlanOptions> FollowEarlierBumps(const FileView& data, const Findings& findings,
+                                       PlanOptions options, Plan& plan) {
+  const std::uint64_t rescue = FindUnappliedRescue(findings);
+  const bool may_predate =
+      rescue != 0 && !findings.backend->latest_is_marker && WhyNotCarried(findings).empty();
+  if (!options.wal_spans_bumps && !may_predate) return options;
+  ASSIGN_OR_RETURN(const UnreachedGuards guards, FindUnreachedGuards(data, findings));
+  if (!options.wal_spans_bumps && guards.last_entry <= rescue) return options;
+  options.wal_spans_bumps = options.mark_compacted = true;
+  if (guards.unexplained_entry != 0) {
+    plan.facts.loss.unknown = plan.facts.loss.skipped = true;
+    plan.facts.causes.push_back(
+        {.kind = LossCause::Kind::kUnknownBump, .entry = guards.unexplained_entry});
+  }
+  const std::uint64_t latest = findings.backend->revision();
+  std::uint64_t& seen = options.bump_basis.highest_revision;
+  seen = std::max(seen, latest + guards.bump);
+  if (!options.bump_revision) return options;
+  // A default bump shows in the term, also if no request names one of its revisions.
+  const std::uint64_t units = findings.log->last_term() / kTermUnit;
+  const std::uint64_t earlier =
+      std::max(seen, units > kMaxBumps ? (units - kMaxBumps) * kRevisionUnit : 0);
+  if (options.bump() > 0 && options.bump() >= Excess(earlier, latest + findings.tail.may_write))
+    return options;
+  plan.AddLastingWarning(
+      fmt::format("the requested revision bump of {} is replaced by the default, because it must "
+                  "not be smaller than that of the earlier rescue in this WAL",
+                  options.bump()));
+  options.bump_revision.reset();
+  return options;
+}
+
 // The newer etcd has lowered the cluster version, so the older one accepts the data.
 bool IsReadyToDowngrade(const Findings& findings) {
   const std::string target = findings.DowngradeTarget();
@@ -221,8 +255,9 @@ void AddDatabaseState(const Findings& findings, Plan& plan, bolt::TransactionReq
       "the database's freelist is invalid; the plan drops it, and etcd rebuilds it");
 }
 
-Status AddRaise(const FileView& data, const Findings& findings, const PlanOptions& options,
+Status AddRaise(const FileView& data, const Findings& findings, const PlanOptions& asked,
                 Plan& plan, bolt::TransactionRequest& request) {
+  ASSIGN_OR_RETURN(const PlanOptions options, FollowEarlierBumps(data, findings, asked, plan));
   const Backend& backend = *findings.backend;
   const std::uint64_t latest = backend.revision();
   plan.database.revision_before = plan.database.revision_after = latest;

@@ -70,6 +70,10 @@ Prose DescribeCause(const LossCause& cause) {
       return fmt::format("{} of the database's newest revisions are not in the WAL", count);
     case kV2Data:
       return "keys and users of the v2 API, which are not copied to the new .snap file";
+    case kUnknownBump:
+      return fmt::format("WAL entry {} names a revision that its replay cannot reach", entry);
+    case kCorruptBackup:
+      return "what was already corrupt when the backup was made: " + evidence;
     case kBeyondWal:
       return fmt::format(
           "the writes of {} or more entries: this member's WAL ends at entry {}, but its corrupt "
@@ -84,6 +88,8 @@ Prose DescribeCause(const LossCause& cause) {
                             : "any writes after the backup; this disk has none";
     case kNoLaterKeys:
       return "all writes after the backup; this member has no key that the backup lacks";
+    case kUncompared:
+      return "all writes after the backup";
     case kNoReadableDatabase:
       return "all writes after the backup; their number is unknown without a readable database";
     case kUnmatchedWal:
@@ -111,6 +117,8 @@ Prose DescribeMainCause(const PlanFacts& facts) {
   using enum LossCause::Kind;
   constexpr const char* kWalIsCorrupt = "the WAL is corrupt or incomplete";
   const Loss& loss = *facts.counted;
+  if (facts.HasCause(kUnknownBump))
+    return "the WAL spans a revision bump of unknown size, so its conditional writes may fail";
   if (loss.diverged) return "the WAL and the database have diverged";
   if (facts.HasCause(kCorruptWal)) return kWalIsCorrupt;
   if (loss.pages > 0 || loss.unproven) {
@@ -377,6 +385,16 @@ void WarnOfDoubts(Plan& plan) {
               Plural(count, "# value", "# values")));
   }
   const std::optional<SupplementUse>& use = plan.facts.supplied;
+  if (use && use->search_limit > 0) {
+    plan.AddLastingWarning(Offer(
+        "only the {} newest snapshots were searched[; to try an older one, name it with <--from>]",
+        use->search_limit));
+  }
+  if (use && plan.nothing_to_do()) {
+    plan.warnings.emplace_back(Offer(
+        "no record is visibly damaged, so the merge takes none. If an earlier repair has lost "
+        "objects, undo it first[; once etcd has run, use `etcd-rescue deleted --from BACKUP`]"));
+  }
   if (use && use->conflicts > 0) {
     plan.warnings.emplace_back(fmt::format(
         "{} contradicts {} of this member, first that of {}, and is used only up to revision {}",
@@ -415,6 +433,31 @@ std::string SummarizeLoss(const PlanFacts& facts) {
   return "no key, but " + Plural(facts.affected_keys.may_be_deleted.size(),
                                  "# key returns even if it was deleted",
                                  "# keys return even if they were deleted");
+}
+
+std::string SummarizeLoss(const WayOut& way) {
+  const PlanFacts& facts = way.facts;
+  const bool is_restore = way.kind == WayOut::Kind::kRestore;
+  const bool has_wrong = way.wrong && way.wrong->count > 0;
+  std::vector<std::string> parts;
+  if (has_wrong) {
+    parts.push_back(DescribeKeys(*way.wrong));
+  } else if (is_restore && !facts.loss.none()) {
+    parts.push_back(ListLost(facts).front().WithoutOptions());
+  } else if (!facts.loss.none() && (!way.wrong || facts.loss.has_upper_bound())) {
+    parts.push_back(SummarizeLoss(facts));
+  } else if (!facts.loss.none()) {
+    parts.emplace_back("no object that the backup has");
+  }
+  if (way.wrong && way.is_unbounded) {
+    parts.emplace_back("whatever neither copy has, as each way does");
+  } else if (has_wrong && facts.counted && facts.affected_keys.CountCertain() > way.wrong->count) {
+    parts.emplace_back("keys that are intact in neither copy");
+  }
+  for (const auto& [backup, part] : way.only_in_backups) {
+    if (!has_wrong) parts.push_back(DescribeLoss(part, "this member", {backup}));
+  }
+  return parts.empty() ? "nothing" : fmt::format("{}", fmt::join(parts, "; and "));
 }
 
 }  // namespace rescue::etcd

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "rescue/etcd/plan/plan.h"
+#include "rescue/etcd/plan/ways_out.h"
 
 namespace rescue::etcd {
 
@@ -32,5 +33,7 @@ void WarnOfDoubts(Plan& plan);
 std::string Describe(const Loss& loss);
 // The same, but it tells keys that may return from a loss.
 std::string SummarizeLoss(const PlanFacts& facts);
+// What follows "loses" for one of several ways.
+std::string SummarizeLoss(const WayOut& way);
 
 }  // namespace rescue::etcd

@@ -223,12 +223,9 @@ Result<Plan> PlanRebuild(const FileView& data, const Findings& findings, const P
     std::uint64_t& highest = options.bump_basis.highest_revision;
     highest = std::max(highest, findings.backend->latest.main);
   }
-  if (was_raised) {
-    options.bump_revision.reset();
-    options.bump_basis.predates_rescues = options.wal_spans_bumps = true;
-    options.mark_compacted = true;
-  }
-  const std::uint64_t founding = options.bump_revision == 0 ? 0 : FoundingEntries(unapplied);
+  if (was_raised) options.bump_basis.predates_rescues = options.wal_spans_bumps = true;
+  const std::uint64_t founding =
+      options.bump_revision == 0 && !was_raised ? 0 : FoundingEntries(unapplied);
   if (was_raised && founding == 0) {
     return Unsuitable(
         Strategy::kRebuild, "log-raised",

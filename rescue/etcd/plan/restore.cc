@@ -172,13 +172,13 @@ bool NothingToRestore(const Findings& findings, const PlanOptions& options,
 
 void WarnOfNewMember(const PlanOptions& options, const CarriedTail& carried, Plan& plan) {
   if (!options.keep_ids) {
-    plan.warnings.push_back(
+    plan.AddNote(
         fmt::format("the restore sets a new cluster ID {} and member ID {} (cluster token {}), so "
                     "the old members cannot rejoin with their data",
                     Hex16(plan.cluster.id), Hex16(plan.cluster.survivor.id), plan.cluster.token));
   }
   if (carried.emptied > 0) {
-    plan.warnings.push_back(fmt::format(
+    plan.AddNote(fmt::format(
         "{} copied to the new WAL as {} changed the old membership{}",
         Plural(carried.emptied, "# entry is", "# entries are"),
         Plural(carried.emptied, "an empty entry, because it", "empty entries, because they"),

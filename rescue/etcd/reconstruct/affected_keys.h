@@ -69,6 +69,9 @@ struct DatabaseLoss {
 // What a backup or another member's database has contributed (supplement.h).
 struct SupplementUse {
   std::string name;
+  std::string from;                // as the operator has named it
+  bool is_incomplete = false;      // It lacks revisions of its own.
+  std::size_t search_limit = 0;    // the number of snapshots tried, if older ones might have helped
   std::uint64_t proven_until = 0;  // The histories are the same up to this revision.
   std::uint64_t conflicts = 0;     // records that contradict each other, and that both look intact
   std::string first_conflict;      // its key

@@ -242,7 +242,7 @@ class KeySelector {
     std::uint64_t failures = 0;
     ValueDecoder decoder;
     RETURN_IF_ERROR(pages_.ForEach(first, coverage_.highest, [&](const MergedRecord& it) {
-      if (it.trust != Trust::kCertain || ++samples > kDecoderSamples) return;
+      if (it.trust != Trust::kCertain || it.is_supplied() || ++samples > kDecoderSamples) return;
       if (decoder.IsCorrupt(it)) ++failures;
     }));
     ASSIGN_OR_RETURN(const std::size_t late_failures, decoder.ReadPending());
@@ -358,11 +358,17 @@ class KeySelector {
     }
   }
 
-  // Notes what is in doubt about the value. Returns false if two signs agree that it is corrupt.
+  // Notes what is in doubt about the value. Returns false if two signs agree that it is corrupt,
+  // or if it is from the supplement and does not decode.
   bool JudgeValue(const MergedRecord& it) {
     const std::string_view key = AsText(it.record.key);
     const std::uint64_t main = it.record.revision.main;
     const bool is_from_wal = it.source.leaf == nullptr;
+    if (it.is_supplied() && trusts_decoder_ && !fill_.verified.Contains(main) &&
+        decoder_.IsCorrupt(it)) {
+      doubts_.Add(key, main + 1, Harm::kLost);
+      return false;
+    }
     const bool is_doubted = it.is_disputed || (it.trust == Trust::kSuspect && !it.has_second_copy);
     const bool is_plausible = it.trust == Trust::kCertain || it.has_second_copy;
     // The WAL confirms the value of a record, but not its version or its creation.

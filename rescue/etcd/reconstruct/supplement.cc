@@ -87,6 +87,7 @@ Result<SupplementUse> AdmitSupplement(std::span<ScannedFile> files, std::uint64_
   ASSIGN_OR_RETURN(SupplementUse use, ProveCommonHistory(KeyMerge(files, compacted), other,
                                                          *file.supplement, coverage.suspect));
   const std::uint64_t proven = use.proven_until;
+  use.is_incomplete = !other.coverage.holes.empty();
   std::erase_if(file.scan.leaves, [&](const KeyLeaf& it) { return it.first.main > proven; });
   // A complete supplement shows every deletion up to there. Only the WAL can show later ones.
   if (!other.coverage.holes.ContainsAny(0, proven)) {

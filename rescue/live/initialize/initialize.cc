@@ -41,8 +41,10 @@ Result<StoreEnd> FindStoreEnd(const Request& request, const InitializeRequest& w
   return StoreEnd{*std::move(listing), {}};
 }
 
-// Checks every page of the member, whichever validation was asked for.
-Result<etcd::WayOut> FindBestWay(Request request, const StoreEnd& store, Observer& observer) {
+// Returns the repair if it ranks above the restore. Checks every page of the member, whichever
+// validation was asked for.
+Result<std::optional<etcd::WayOut>> FindBetterRepair(Request request, const StoreEnd& store,
+                                                     Observer& observer) {
   const session::BackupOptions options = std::exchange(request.change.backup, {});
   std::vector<etcd::WayOut> ways;
   request.command = Command::kReadOnlyTask;
@@ -54,7 +56,8 @@ Result<etcd::WayOut> FindBestWay(Request request, const StoreEnd& store, Observe
       ASSIGN_OR_RETURN(ways, session::FindWaysOut(target, &member, {}));
     } else {
       ASSIGN_OR_RETURN(const auto backups, OpenBackups::Open(options, request.live));
-      ASSIGN_OR_RETURN(ways, session::FindWaysOut(target, &member, backups, store.listing));
+      session::BackupListing listing = store.listing;
+      ASSIGN_OR_RETURN(ways, session::FindWaysOut(target, &member, backups, listing));
     }
     return std::string("the member was compared with the backup");
   };
@@ -63,7 +66,8 @@ Result<etcd::WayOut> FindBestWay(Request request, const StoreEnd& store, Observe
   // A merge may bring deleted keys back, which needs an operator.
   std::erase_if(ways,
                 [](const etcd::WayOut& way) { return way.kind == etcd::WayOut::Kind::kMerge; });
-  return ways.empty() ? etcd::WayOut{.kind = etcd::WayOut::Kind::kRestore} : ways.front();
+  if (ways.empty() || ways.front().kind != etcd::WayOut::Kind::kRepair) return std::nullopt;
+  return ways.front();
 }
 
 // etcdbrctl's RevisionConsistencyError. It only raises the question: the keys decide.
@@ -90,8 +94,8 @@ Result<StoreEnd> CompareWithStore(const Request& request, const InitializeReques
   // Not every request in the WAL is a write.
   if (verdict.backup.revision <= verdict.survivor->backend + verdict.survivor->log_only) {
     if (request.change.backup.content.to_revision) return store;
-    ASSIGN_OR_RETURN(const etcd::WayOut best, FindBestWay(request, store, observer));
-    if (best.kind == etcd::WayOut::Kind::kRepair) return store;
+    ASSIGN_OR_RETURN(const auto repair, FindBetterRepair(request, store, observer));
+    if (repair) return store;
   }
   verdict.state = DirectoryState::kBehindBackup;
   verdict.reason = fmt::format(
@@ -111,14 +115,14 @@ Result<std::optional<etcd::WayOut>> ChooseRepair(const Request& request, const V
       options.from.empty() || options.content.to_revision) {
     return std::nullopt;
   }
-  ASSIGN_OR_RETURN(etcd::WayOut best, FindBestWay(request, store, observer));
+  ASSIGN_OR_RETURN(auto best, FindBetterRepair(request, store, observer));
+  if (!best) return best;
 
   // An intact database that has gone past the store is not replaced for the sake of another history.
   const bool keeps_enough =
-      !best.lacks_saved_writes ||
-      (!best.has_gaps && validated.verdict.survivor && !MayBeBehindBackup(validated.verdict));
-  if (best.kind != etcd::WayOut::Kind::kRepair || (best.loses_own_writes && !keeps_enough))
-    return std::nullopt;
+      !best->lacks_saved_writes() || (!best->facts.loss.has_gaps() && validated.verdict.survivor &&
+                                      !MayBeBehindBackup(validated.verdict));
+  if (best->loses_own_writes() && !keeps_enough) return std::nullopt;
   return best;
 }
 
@@ -253,8 +257,9 @@ Status Initialize(const Request& request, const InitializeRequest& wanted, Obser
   if (repair) {
     done.repairs = true;
     // The restore that was agreed to would lose the same writes, and more.
-    place.change.options.accept_loss = repair->loses_own_writes;
-    if (repair->lacks_saved_writes) found.reason += "; the repair loses " + repair->loss;
+    place.change.options.accept_loss = repair->loses_own_writes();
+    if (repair->lacks_saved_writes())
+      found.reason += "; the repair loses " + etcd::SummarizeLoss(*repair);
     return RestoreOrRepair(std::move(place), wanted.may_write, observer, done);
   }
   if (found.backup.revision == 0) {

@@ -250,6 +250,14 @@ class Conversation {
   }
 
  private:
+  // A plan may be followed by the prompt, or by the command that confirms it.
+  std::vector<report::AnswerLine> Fitted(const std::vector<report::AnswerLine>& plan,
+                                         bool is_followed) const {
+    constexpr std::size_t kFollowingRows = 4;
+    return words_.places.verbose ? plan
+                                 : report::FitOnScreen(plan, is_followed ? kFollowingRows : 0);
+  }
+
   Status Work();
   Status RunPipeline();
   void RewriteCure();
@@ -400,7 +408,7 @@ int Conversation::SayPlanThatNeedsConsent(const Error& refusal) {
   session::Outcome planned = *command.planned;
   planned.diagnosis = outcome_.diagnosis;
   (void)Finish({}, /*has_written=*/false, [&](Console& out) {
-    out.Answer(report::Answer(command_, planned));
+    out.Answer(Fitted(report::Answer(command_, planned), /*is_followed=*/true));
     if (words_.places.verbose) out.Lines(report::ToText(planned));
   });
   const bool plans = command_ == session::Command::kPlan;
@@ -423,7 +431,7 @@ std::vector<report::AnswerLine> Conversation::WhatNext(const Error& error) {
   const bool plans = command_ == session::Command::kPlan;
   // The hint has the next step, and deleted data cannot be undone.
   if (error.code == "ephemeral-data") return {};
-  if (error.code == "unfinished-journal" || outcome_.applied)
+  if (error.code == "unfinished-journal" || error.code == "already-repaired" || outcome_.applied)
     return {{"next", words_.next.undo, true}};
   if (command_ == session::Command::kUndo && error.code == "changed-since" &&
       !outcome_.journals.empty() && !report::CheckUndo(outcome_)) {
@@ -528,7 +536,8 @@ void Conversation::Say(const Status& status, Console& out) const {
                                     FormatOptions("--secret", words_.places.secrets)),
                         true});
     }
-    out.Answer(answer);
+    const bool is_plan = outcome_.plan && !outcome_.applied;
+    out.Answer(is_plan ? Fitted(answer, command_ != session::Command::kPlan) : answer);
     if (outcome_.plan) SayWorstCases(*request_, out);
   }
   if (!words_.places.verbose) return;

@@ -129,6 +129,7 @@ void SayCause(const Outcome& outcome, Lines& lines) {
   if (!outcome.diagnosis) return;
   lines.push_back(
       {outcome.diagnosis->is_healthy() ? "state" : "cause", outcome.diagnosis->first().summary});
+  lines.back().need = AnswerLine::Need::kUseful;
 }
 
 // Whether a member that needs no rescue has other trouble. After a rescue etcd is stopped, and the
@@ -153,7 +154,7 @@ void SayDoubts(const causes::ApplyPermit& members, Lines& lines) {
                 : "")});
 }
 
-// Returns the repair with records of the backup, if that loses less than the planned restore.
+// Returns the repair with records of the backup, if it ranks above the planned restore.
 const etcd::WayOut* FindBetterMerge(const Outcome& outcome) {
   const bool is_best =
       !outcome.ways_out.empty() && outcome.ways_out.front().kind == etcd::WayOut::Kind::kMerge;
@@ -162,12 +163,27 @@ const etcd::WayOut* FindBetterMerge(const Outcome& outcome) {
 
 void OfferMerge(const etcd::WayOut& way, const std::string& apply, Lines& lines) {
   lines.push_back(
-      {"better",
+      {way.is_best ? "better" : "or",
        Offer("repair this member, and take only what it lacks from {}[ (<--merge>)]", way.source),
        false, AnswerLine::Weight::kStrong});
-  if (!way.supplied.empty()) lines.push_back({"kept", way.supplied});
-  lines.push_back({"lost", way.loss});
-  if (!apply.empty()) lines.push_back({"next", apply + " --merge", true});
+  const etcd::PlanText text = etcd::DescribeFacts(way.facts);
+  List(lines, "kept", text.kept);
+  if (way.facts.loses_data() || !way.only_in_backups.empty()) {
+    lines.push_back({"lost", etcd::SummarizeLoss(way)});
+  }
+  List(lines, "may return", text.may_return);
+  if (!apply.empty()) lines.push_back({way.is_best ? "next" : "repair", apply + " --merge", true});
+}
+
+void SayWarnings(const Outcome& outcome, const std::vector<Prose>& warnings, Lines& lines) {
+  using enum AnswerLine::Need;
+  List(lines, "warning", warnings);
+  for (AnswerLine& line : std::span(lines).last(warnings.size())) {
+    if (compat::Contains(outcome.lasting_warnings, line.text) ||
+        compat::Contains(outcome.plan->lasting_warnings, line.text))
+      continue;
+    line.need = compat::Contains(outcome.plan->notes, line.text) ? kDetail : kUseful;
+  }
 }
 
 void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& next, Lines& lines) {
@@ -208,7 +224,9 @@ void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& nex
   const etcd::WayOut* const merge = FindBetterMerge(outcome);
   if (merge != nullptr)
     lines.back().text =
-        survivor + " can be restored, but a repair with the same backup loses less.";
+        survivor + (merge->is_best
+                        ? " can be restored, but a repair with the same backup loses less."
+                        : " can be restored or repaired, and each way loses something else.");
   std::vector<Prose> warnings = plan.warnings;
   for (const std::string& line : plan.facts.left_behind) std::erase(warnings, line);
   // The question covers members that were asked and did not respond.
@@ -222,7 +240,7 @@ void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& nex
   SaySteps("WARNING", outcome.full_disk, lines);
   std::ranges::move(PlanSummary(outcome), std::back_inserter(lines));
   SayPreparation(outcome, lines);
-  List(lines, "warning", warnings);
+  SayWarnings(outcome, warnings, lines);
   SayBoot(outcome, lines);
   SayDoubts(members, lines);
   SayWhoUndoesIt(outcome, lines);
@@ -270,10 +288,10 @@ void AnswerApply(const Outcome& outcome, const NextCommands& next, Lines& lines)
   std::ranges::move(PromiseLines(outcome), std::back_inserter(lines));
   SayPreparation(outcome, lines);
   if (const etcd::WayOut* const merge = FindBetterMerge(outcome);
-      merge != nullptr && !outcome.was_shown) {
+      merge != nullptr && merge->is_best && !outcome.was_shown) {
     lines.push_back({"better", Offer("undo this restore, and repair the member with the same "
                                      "backup[ (<--merge>)]. That loses {}",
-                                     merge->loss)});
+                                     etcd::SummarizeLoss(*merge))});
   }
   // Before the steps: without the old keys an API server would start, and read no Secret.
   if (outcome.built) List(lines, "warning", outcome.built->notes);

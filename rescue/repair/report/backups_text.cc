@@ -90,13 +90,15 @@ void SurvivorLines(const BackupListing& listing, TextLines& lines) {
         survivor.log_known ? "" : "; the WAL cannot be read");
   }
   for (const etcd::WayOut& way : listing.ways_out) {
-    const char* const restore = way.is_member_ahead.is_yes() && !way.loses_own_writes
+    const char* const restore = way.is_member_ahead().is_yes() && !way.loses_own_writes()
                                     ? "the backup together with this member's WAL"
                                     : "restoring the backup";
-    Row(lines, &way == listing.ways_out.data() ? "best way" : "otherwise", "{} loses {}",
-        WordFor(way.kind, {"recovering this member", restore, restore,
-                           "repairing this member with the backup's records (--merge)"}),
-        way.loss);
+    const char* const first = way.is_best ? "best way" : "either";
+    const char* const later = listing.ways_out.front().is_best ? "otherwise" : "or";
+    Row(lines, &way == listing.ways_out.data() ? first : later, "{} loses {}",
+        WordFor(way.kind, {"repairing this member with the backup's records (--merge)",
+                           "recovering this member", restore}),
+        etcd::SummarizeLoss(way));
   }
 }
 
@@ -108,9 +110,9 @@ std::string_view NameNewerSide(const BackupListing& listing) {
   for (const etcd::WayOut& way : listing.ways_out) {
     if (way.kind == etcd::WayOut::Kind::kRepair) {
       has_repair = true;
-      is_backup_ahead = way.lacks_saved_writes;
+      is_backup_ahead = way.lacks_saved_writes();
     } else if (way.kind != etcd::WayOut::Kind::kMerge) {
-      is_survivor_ahead = way.is_member_ahead;
+      is_survivor_ahead = way.is_member_ahead();
     }
   }
   if (!listing.survivor->has_backend && !listing.survivor->log_known)
@@ -142,8 +144,10 @@ json ToJson(const std::vector<etcd::WayOut>& ways) {
   for (const etcd::WayOut& way : ways) {
     list.push_back({{"kind", etcd::Name(way.kind)},
                     {"from", way.source},
-                    {"loses", way.loss},
-                    {"lossless", !way.loses_own_writes && !way.lacks_saved_writes}});
+                    {"loses", etcd::SummarizeLoss(way)},
+                    {"best", way.is_best},
+                    {"wrong_objects", way.wrong ? json(way.wrong->count) : json()},
+                    {"lossless", !way.loses_own_writes() && !way.lacks_saved_writes()}});
   }
   return list;
 }

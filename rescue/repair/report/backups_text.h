@@ -6,8 +6,8 @@
 #include "rescue/common/base/base.h"
 #include "rescue/etcd/backup/save.h"
 #include "rescue/etcd/backup/survey.h"
-#include "rescue/etcd/compare/ways_out.h"
 #include "rescue/etcd/inspect/findings.h"
+#include "rescue/etcd/plan/plan_text.h"
 #include "rescue/repair/report/lines.h"
 
 namespace rescue::report {

@@ -143,6 +143,13 @@ Result<std::optional<KeptReport>> ReadKeptReport(const FileView& files,
   return KeptReport{document ? *std::move(document) : json(), SecondsOf(status->modified), newest};
 }
 
+bool HasLostWithout(const KeptReport& report, std::string_view backup) {
+  const json& document = report.document;
+  return (NumberAt(document, "/plan/loss/writes") > 0 ||
+          TextAt(document, "/plan/loss/bound") == "at-least") &&
+         rescue::TextAt(document, "/plan/merged_from") != backup;
+}
+
 std::string Page(const KeptReport& report, bool runs, bool is_done) {
   const json& document = report.document;
   if (document.is_null()) {

@@ -24,6 +24,9 @@ Result<std::optional<KeptReport>> ReadKeptReport(const FileView& files,
                                                  const std::string& directory,
                                                  std::string_view before = {});
 
+// Returns true if that rescue stated a loss, and was no merge with this backup.
+bool HasLostWithout(const KeptReport& report, std::string_view backup);
+
 // Empty for a report that is of no rescue. `runs`: an etcd has been started on the result.
 // `is_done`: its cluster has all members again.
 std::string Page(const KeptReport& report, bool runs = false, bool is_done = false);

@@ -10,7 +10,6 @@
 #include "rescue/common/edit/executor.h"
 #include "rescue/etcd/backup/restore_builder.h"
 #include "rescue/etcd/compare/compare_members.h"
-#include "rescue/etcd/compare/ways_out.h"
 #include "rescue/etcd/plan/plan_text.h"
 #include "rescue/repair/report/boot_safety.h"
 #include "rescue/repair/report/disk_preparation.h"

@@ -12,8 +12,11 @@ void AddBetterWay(const Outcome& outcome, Lines& lines) {
   const auto repair =
       std::ranges::find(outcome.ways_out, etcd::WayOut::Kind::kRepair, &etcd::WayOut::kind);
   if (repair == outcome.ways_out.end() || outcome.plan->facts.loss.none()) return;
-  lines.push_back(
-      {"otherwise", Offer("recovering this member[ (omit <--from>)] loses {}", repair->loss)});
+  if (outcome.ways_out.front().kind == etcd::WayOut::Kind::kMerge) return;  // That one is offered.
+  lines.push_back({.label = "otherwise",
+                   .text = Offer("recovering this member[ (omit <--from>)] loses {}",
+                                 etcd::SummarizeLoss(*repair)),
+                   .need = AnswerLine::Need::kUseful});
 }
 
 void AddChanges(const Outcome& outcome, Lines& lines) {
@@ -42,6 +45,8 @@ void AddChanges(const Outcome& outcome, Lines& lines) {
     text += "; compacts history, so earlier revisions can no longer be read";
   }
   lines.push_back({"changes", std::move(text)});
+  if (!outcome.ways_out.empty() && outcome.ways_out.front().kind == etcd::WayOut::Kind::kMerge)
+    lines.back().need = AnswerLine::Need::kUseful;
 }
 
 }  // namespace
@@ -82,7 +87,9 @@ std::vector<AnswerLine> PromiseLines(const Outcome& outcome) {
     if (outcome.applied) line.text = line.text.WithoutOptions();
     lines.push_back(line);
     if (line.label == "kept" && facts.loss.none() && outcome.findings && !outcome.applied)
-      lines.push_back({"", etcd::DescribeLastChange(*outcome.findings)});
+      lines.push_back({.label = "",
+                       .text = etcd::DescribeLastChange(*outcome.findings),
+                       .need = AnswerLine::Need::kUseful});
   }
   return lines;
 }

@@ -149,10 +149,8 @@ void StateLosses(const std::vector<GivenUp>& losses, etcd::Plan& plan) {
     const auto most = CountMostWrites(given_up.comparison);
     if (most && loss.none()) {
       loss.writes = *most;
-    } else if (loss.has_upper_bound()) {
-      // The two losses may overlap, and without an upper bound the counts are lower bounds.
-      loss.is_unbounded = true;
-      loss.writes = loss.keys = 0;
+    } else {
+      loss.GiveUpBound();  // The two losses may overlap.
     }
   }
 }

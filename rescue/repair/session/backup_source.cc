@@ -2,21 +2,81 @@
 
 #include <filesystem>
 
+#include "rescue/common/base/activity.h"
 #include "rescue/etcd/backup/archive.h"
-#include "rescue/etcd/backup/survey.h"
+#include "rescue/etcd/backup/keyspace_writer.h"
+#include "rescue/etcd/backup/sound_source.h"
+#include "rescue/etcd/plan/compaction.h"
+#include "rescue/repair/report/answer.h"
 
 namespace rescue::session {
 namespace {
 
-etcd::Supplement SupplementOf(const backup::Source& source, const std::string& path) {
-  const auto open = [&source, path]() -> Result<std::unique_ptr<ReadableFile>> {
-    ASSIGN_OR_RETURN(auto file, backup::OpenFull(*source.beside, path));
+// Returns the snapshot as a restore would write it, with the pages of its deltas in memory. It ends
+// before the first corrupt delta, and before the one that exceeds this limit.
+Result<std::unique_ptr<ReadableFile>> OpenWithDeltas(backup::Source source) {
+  constexpr std::uint64_t kMaxDeltaBytes = 256 * kMiB;
+  const backup::BackendWithLog base(nullptr, [&] { return backup::OpenPlainBase(source); });
+  ASSIGN_OR_RETURN(auto snapshot, base.Open(etcd::kBackendPath));
+  while (!source.deltas.empty()) {
+    etcd::EditedDatabase database{base, std::string(etcd::kBackendPath), {}};
+    const auto keep = [&](std::uint64_t offset, ByteView bytes) {
+      database.edits.emplace_back(edit::WriteRange{database.path, offset, ToBytes(bytes)});
+      return Status();
+    };
+    ASSIGN_OR_RETURN(auto file, base.Open(etcd::kBackendPath));
+    auto writer = backup::KeyspaceWriter::Open(std::move(file), keep);
+    if (!writer) break;
+    const auto apply = [&](const backup::Event& event) -> Status {
+      if (writer->bytes_written() <= kMaxDeltaBytes) return writer->Apply(event);
+      return Fail(ErrorKind::kRefused, "delta-too-large", "too many deltas for a merge");
+    };
+    backup::StoreObject reading = source.deltas.front();
+    if (backup::FollowDeltas(*source.files, *snapshot, source.deltas, {.apply = apply}, reading) &&
+        writer->Finish())
+      return database.Open();
+    const auto failed = std::ranges::find(source.deltas, reading);
+    source.deltas.erase(failed == source.deltas.end() ? source.deltas.begin() : failed,
+                        source.deltas.end());
+  }
+  return snapshot;
+}
+
+// What a merge leaves to be desired, from the most important criterion. Less is better.
+struct MergeRank {
+  std::uint64_t missing_revisions = 0;
+  std::uint64_t lost_keys = 0;
+  bool supplies_nothing = true;
+
+  explicit MergeRank(const etcd::Recovery& recovery)
+      : lost_keys(recovery.loss.keys.CountCertain()),
+        supplies_nothing(!recovery.supplement || recovery.supplement->taken.empty()) {
+    for (const auto& [first, last] : recovery.loss.gaps) missing_revisions += last - first + 1;
+  }
+  // NOLINTNEXTLINE(modernize-use-nullptr): there is no pointer here
+  auto operator<=>(const MergeRank&) const = default;
+};
+
+// Whether the snapshot of this merge may have copied the member's damage.
+bool MayOlderSnapshotHelp(const etcd::Recovery& recovery) {
+  const auto& use = recovery.supplement;
+  const etcd::DatabaseLoss& loss = recovery.loss;
+  if (!use) return false;
+  if (loss.none()) return recovery.cause.empty();
+  return use->taken.empty() || loss.keys.CountCertain() > 0 ||
+         (loss.has_gaps && use->is_incomplete);
+}
+
+etcd::Supplement SupplementOf(const backup::Source& source) {
+  const auto open = [&source]() -> Result<std::unique_ptr<ReadableFile>> {
+    ASSIGN_OR_RETURN(auto file, backup::OpenPlainBase(source));
     ASSIGN_OR_RETURN(const auto judged,
                      backup::JudgeSnapshot(*file, {.progress = TrackBackupReading()}));
     RETURN_IF_ERROR(backup::AcceptBase(source, judged));
-    return file;
+    return source.deltas.empty() ? std::move(file) : OpenWithDeltas(source);
   };
-  const std::int64_t made = backup::TimeIn(path);
+  const std::string& path = source.base_path;
+  const std::int64_t made = source.deltas.empty() ? backup::TimeIn(path) : source.moment.at;
   std::string name = made > 0 ? FormatTime(made, "the backup of %-d %B") : "the backup " + path;
   if (path == "db" || path.ends_with("snap/db")) name = source.label;
   return {source.label + "/" + path, Printable(name, 200), open};
@@ -81,21 +141,45 @@ Result<BackupLocation> LocateBackup(const Request& request, const datadir::Targe
 
 Result<etcd::Findings> InspectWithBackup(const FileView& data, etcd::InspectOptions options,
                                          const backup::Source& source) {
-  const auto inspect = [&](const std::string& path) {
-    options.supplement = SupplementOf(source, path);
-    return etcd::Inspect(data, options);
+  const auto inspect = [&](const backup::Source& chain) -> Result<etcd::Findings> {
+    options.supplement = SupplementOf(chain);
+    auto findings = etcd::Inspect(data, options);
+    RETURN_IF_ERROR(chain.files->WasRead());
+    return findings;
   };
-  const auto has_supplied = [](const Result<etcd::Findings>& it) {
-    return it && it->recovery.supplement && !it->recovery.supplement->taken.empty();
+  Result<etcd::Findings> best = inspect(source);
+  const auto is_settled = [&] {
+    return best ? !MayOlderSnapshotHelp(best->recovery) : IsReadError(best.error());
   };
-  Result<etcd::Findings> newest = inspect(source.base_path);
-  const bool is_unknown = !newest && IsReadError(newest.error());
-  if (!source.store || is_unknown || has_supplied(newest)) return newest;
-  for (const backup::StoreObject& older :
-       backup::ChooseOlderSnapshots(*source.store, source.base_path)) {
-    if (auto findings = inspect(older.path); has_supplied(findings)) return findings;
+  if (!source.store || is_settled()) return best;
+  std::vector<backup::StoreObject> older = backup::Fulls(*source.store);
+  std::erase_if(older, [&](const auto& full) { return full.path == source.base_path; });
+  const std::size_t count = std::min(older.size(), backup::kMaxSnapshotsTried - 1);
+  Activity activity("searching the older snapshots", count);
+  for (const backup::StoreObject& full : std::span(older).first(count)) {
+    auto findings = backup::StartingFrom(source, full).and_then(inspect);
+    activity.Advance();
+    if (!findings || !findings->recovery.supplement) continue;
+    if (!best || MergeRank(findings->recovery) < MergeRank(best->recovery))
+      best = std::move(findings);
+    if (is_settled()) return best;
   }
-  return newest;
+  if (best && count < older.size()) best->recovery.supplement->search_limit = count + 1;
+  return best;
+}
+
+Status RefuseMergeAfterRepair(const datadir::Target& target, const report::Inspected& member) {
+  const etcd::Recovery& recovery = member.findings->recovery;
+  if (!recovery.supplement || !recovery.cause.empty() ||
+      report::NewestToUndo(member.journals) == nullptr)
+    return {};
+  ASSIGN_OR_RETURN(const auto last,
+                   report::ReadKeptReport(*target.journal.files, target.journal.directory));
+  if (!last || !report::HasLostWithout(*last, recovery.supplement->from)) return {};
+  return Fail(ErrorKind::kRefused, "already-repaired",
+              "cannot merge: this member was already repaired, and its data no longer shows which "
+              "records were lost",
+              "do not start etcd: undo that repair, and then run this command again");
 }
 
 Result<etcd::Findings> InspectAndMerge(const Request& request, const datadir::Target& target,
@@ -103,7 +187,8 @@ Result<etcd::Findings> InspectAndMerge(const Request& request, const datadir::Ta
   const BackupOptions& named = request.change.backup;
   if (!named.merge || !NeedsPlan(request.command)) return etcd::Inspect(*target.data, options);
   ASSIGN_OR_RETURN(etcd::Findings findings, InspectWithSource(request, target, std::move(options)));
-  const auto& use = findings.recovery.supplement;
+  auto& use = findings.recovery.supplement;
+  if (use) use->from = named.from;
   if (!use || use->proven_until > 0 || findings.recovery.is_lossless()) return findings;
   return Fail(ErrorKind::kRefused, "another-past",
               fmt::format("cannot merge {}: no record proves that it has this member's history",

@@ -18,8 +18,8 @@ struct BackupLocation {
 
 Result<BackupLocation> LocateBackup(const Request& request, const datadir::Target& target);
 
-// As etcd::Inspect, with the backup's full snapshot as the supplement, or with an older one if only
-// that supplies a key.
+// As etcd::Inspect, with the backup and its deltas as the supplement. If that may have copied the
+// member's damage, it goes back through the store's snapshots, and uses the one that supplies most.
 Result<etcd::Findings> InspectWithBackup(const FileView& data, etcd::InspectOptions options,
                                          const backup::Source& source);
 
@@ -27,5 +27,8 @@ Result<etcd::Findings> InspectWithBackup(const FileView& data, etcd::InspectOpti
 // "another-past" if records are missing, and the backup has nothing in common with the member.
 Result<etcd::Findings> InspectAndMerge(const Request& request, const datadir::Target& target,
                                        etcd::InspectOptions options);
+
+// Error: kRefused "already-repaired" for a merge after a lossy repair that can still be undone.
+Status RefuseMergeAfterRepair(const datadir::Target& target, const report::Inspected& member);
 
 }  // namespace rescue::session

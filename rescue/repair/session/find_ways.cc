@@ -1,6 +1,9 @@
 #include "rescue/repair/session/find_ways.h"
 
+#include "rescue/etcd/backup/backup_keys.h"
 #include "rescue/etcd/backup/restore_loss.h"
+#include "rescue/etcd/backup/sound_source.h"
+#include "rescue/etcd/compare/read_keys.h"
 #include "rescue/repair/observe/repair.h"
 #include "rescue/repair/session/backup_source.h"
 
@@ -10,79 +13,176 @@ namespace {
 // Each one takes a pass over the backup, and over the member.
 constexpr std::size_t kMaxComparedBackups = 3;
 
-Result<std::optional<etcd::OwnRepair>> FindOwnRepair(const datadir::Target& target,
-                                                     const etcd::Findings* old) {
-  if (old == nullptr) return std::nullopt;
-  // This needs no plan, which could fail beside a running etcd.
-  if (const etcd::Copy member = etcd::Summarize(*old, "");
-      member.damage.empty() && !member.removed && member.is_log_intact && member.revision > 1) {
-    return etcd::OwnRepair();
+etcd::WayOut UncomparedRestore(const backup::Source& source) {
+  etcd::WayOut way{etcd::WayOut::Kind::kRestore, source.label, backup::RestorePlan().plan.facts};
+  way.facts.causes.push_back({etcd::LossCause::Kind::kUncompared});
+  return way;
+}
+
+class WayFinder {
+ public:
+  WayFinder(const datadir::Target& target, const etcd::Findings& old)
+      : target_(target), old_(old) {}
+
+  Status AddRepair() {
+    // This needs no plan, which could fail beside a running etcd.
+    if (const etcd::Copy member = etcd::Summarize(old_, "");
+        member.damage.empty() && !member.removed && member.is_log_intact && member.revision > 1) {
+      repair_ = {kRepair,
+                 "",
+                 {{etcd::Kept::Source::kDatabase},
+                  etcd::Loss::Nothing(),
+                  etcd::Risk(etcd::Risk::Others::kNoneKnown)}};
+      return {};
+    }
+    ASSIGN_OR_RETURN(repair_, PlanRepair(old_));
+    return {};
   }
-  ASSIGN_OR_RETURN(const etcd::Advice advice,
-                   observe::PlanEveryStrategy(target, *target.data, *old));
-  if (!advice.recommended) return std::nullopt;
-  const etcd::Alternative& way = advice.alternatives[*advice.recommended];
-  const bool has_gaps = way.facts->loss.has_gaps() || !way.options.accepted.empty();
-  if (!way.facts->loss.none()) return etcd::OwnRepair{etcd::Describe(way.facts->loss), has_gaps};
-  return etcd::OwnRepair{has_gaps ? "an unknown number of writes" : "", has_gaps};
-}
 
-// Returns nullopt unless the backup's records reduce the loss of the repair.
-Result<std::optional<etcd::OwnRepair>> TryMerge(const datadir::Target& target,
-                                                const etcd::Findings& old,
-                                                const backup::Source& source) {
-  const etcd::DatabaseLoss& alone = old.recovery.loss;
-  if (alone.none() || source.options.to_revision) return std::nullopt;
-  ASSIGN_OR_RETURN(
-      const etcd::Findings merged,
-      InspectWithBackup(*target.data, {.progress = {}, .node = old.node, .earlier = &old}, source));
-  const auto& use = merged.recovery.supplement;
-  const etcd::DatabaseLoss& rest = merged.recovery.loss;
-  if (!use || (use->taken.empty() && rest.has_gaps == alone.has_gaps && !rest.none()))
-    return std::nullopt;
-  ASSIGN_OR_RETURN(const etcd::Advice advice,
-                   observe::PlanEveryStrategy(target, *target.data, merged));
-  if (!advice.recommended) return std::nullopt;
-  const etcd::PlanOptions& options = advice.alternatives[*advice.recommended].options;
-  if (options.strategy == etcd::Strategy::kRebuild) return std::nullopt;
-  ASSIGN_OR_RETURN(const etcd::Plan plan, etcd::MakePlan(*target.data, merged, options));
-  return etcd::OwnRepair{
-      plan.facts.loss.none() ? "" : etcd::ListLost(plan.facts).front().WithoutOptions(),
-      plan.facts.loss.has_gaps(),
-      plan.facts.has_supplied() ? etcd::DescribeFacts(plan.facts).kept.front().text() : ""};
-}
+  // The member's name changes nothing about the loss, and the operator is asked for consent later.
+  Status AddBackup(const backup::Source& source, bool is_older) {
+    if (source.damage.is_fatal) {
+      (void)AddMerge(source, /*differs=*/false);
+      return {};
+    }
+    etcd::PlanOptions options;
+    options.token = "etcd-rescue";
+    options.accept_loss = options.accept_cut_tail = true;
+    etcd::NodeEtcd node = old_.node;
+    node.name = "default";
+    node.peer_urls = {"http://localhost:2380"};
+    ASSIGN_OR_RETURN(
+        const auto restore,
+        backup::PlanRestoreFrom(*target_.data, &old_, source, options, /*recommend=*/false, node));
+    return AddRestore(source, restore, is_older);
+  }
 
-Result<etcd::OtherSource> DescribeRestore(const datadir::Target& target, const etcd::Findings& old,
-                                          const backup::Source& source,
-                                          const backup::RestorePlan& restore) {
-  const etcd::Plan& plan = restore.plan;
-  etcd::OtherSource other{
-      .label = source.label,
-      .replays_wal = restore.carries_log,
-      .parting = restore.parting,
-      .later_requests = etcd::Excess(plan.state.highest_revision, plan.state.revision)};
-  if (!plan.facts.loss.none()) {
-    other.loss = etcd::ListLost(plan.facts).front().WithoutOptions();
+  Status AddRestore(const backup::Source& source, const backup::RestorePlan& restore,
+                    bool is_older) {
+    const etcd::Plan& plan = restore.plan;
+    etcd::WayOut way{kRestore, source.label, plan.facts};
+    way.parting = restore.parting;
+    if (!way.parting) {
+      ASSIGN_OR_RETURN(way.parting, backup::CompareWithBackup(*target_.data, old_, source));
+    }
+    way.is_superseded = is_older && !restore.carries_log;
+    way.later_requests = etcd::Excess(plan.state.highest_revision, plan.state.revision);
+    const bool differs = way.parting && way.parting->has_only_wrong_values;
     // A restore reports a backup that cannot be read, and does not depend on the merge.
-    other.merge = TryMerge(target, old, source).value_or(std::nullopt);
+    const bool cures_all = !way.loses_own_writes() && !old_.recovery.cause.empty();
+    const std::uint64_t conflicts = cures_all ? 0 : AddMerge(source, differs).value_or(0);
+    way.is_other_history = !restore.carries_log && (restore.is_other_past || !way.is_related() ||
+                                                    (conflicts > 1 && !differs));
+    if (repair_ && !cures_all && !way.is_other_history &&
+        (repair_->loses_own_writes() || repair_->keys || differs) && WeighRepair()) {
+      RETURN_IF_ERROR(ReadRestoredKeys(source, restore, way));
+    }
+    if (!source.damage.is_fatal) ways_.push_back(std::move(way));
+    return {};
   }
-  if (other.parting) return other;
-  ASSIGN_OR_RETURN(other.parting, backup::CompareWithBackup(*target.data, old, source));
-  return other;
-}
 
-// The member's name changes nothing about the loss, and the operator is asked for consent later.
-Result<etcd::OtherSource> TryRestore(const datadir::Target& target, const etcd::Findings& old,
-                                     const backup::Source& source) {
-  etcd::PlanOptions options;
-  options.token = "etcd-rescue";
-  options.accept_loss = options.accept_cut_tail = true;
-  etcd::NodeEtcd node = old.node;
-  node.name = "default";
-  node.peer_urls = {"http://localhost:2380"};
-  ASSIGN_OR_RETURN(const auto restore, backup::PlanRestoreFrom(*target.data, &old, source, options,
-                                                               /*recommend=*/false, node));
-  return DescribeRestore(target, old, source, restore);
+  bool is_lossy() const {
+    return (!repair_ || repair_->loses_own_writes()) &&
+           std::ranges::all_of(ways_, &etcd::WayOut::loses_own_writes);
+  }
+
+  std::vector<etcd::WayOut> Finish() && {
+    if (repair_) ways_.push_back(*std::move(repair_));
+    return std::move(ways_);
+  }
+
+ private:
+  using enum etcd::WayOut::Kind;
+
+  Result<std::optional<etcd::WayOut>> PlanRepair(const etcd::Findings& findings) const {
+    ASSIGN_OR_RETURN(etcd::Advice advice,
+                     observe::PlanEveryStrategy(target_, *target_.data, findings));
+    if (!advice.recommended) return std::nullopt;
+    etcd::Alternative& best = advice.alternatives[*advice.recommended];
+    // An overridden refusal may cost any write.
+    if (!best.options.accepted.empty()) {
+      best.facts->loss.GiveUpBound();
+      best.facts->loss.unproven = true;
+    }
+    return etcd::WayOut{kRepair, "", *std::move(best.facts)};
+  }
+
+  // Returns false if its result is unknown, as that of a rebuild is until etcd has run.
+  bool WeighRepair() {
+    if (!repair_ || repair_->facts.kept.source == etcd::Kept::Source::kWal) return false;
+    if (!repair_->keys) repair_->keys = etcd::ReadKeys(*target_.data, old_);
+    return repair_->keys != nullptr;
+  }
+
+  // Adds the merge if it loses less than the repair. Returns how many records of the backup
+  // contradict the member's.
+  Result<std::uint64_t> AddMerge(const backup::Source& source, bool differs) {
+    const etcd::DatabaseLoss& alone = old_.recovery.loss;
+    // If the newest snapshot has copied a torn value, only an older one differs.
+    const bool is_suspect =
+        old_.check && (differs || (source.store && !old_.check->odd_overflows.empty()));
+    if ((alone.none() && !is_suspect) || source.options.to_revision) return 0;
+    ASSIGN_OR_RETURN(
+        const etcd::Findings merged,
+        InspectWithBackup(*target_.data, {.progress = {}, .node = old_.node, .earlier = &old_},
+                          source));
+    const auto& use = merged.recovery.supplement;
+    const etcd::DatabaseLoss& rest = merged.recovery.loss;
+    if (!use) return 0;
+    const bool helps =
+        !use->taken.empty() || (alone.has_gaps && !rest.has_gaps) || (!alone.none() && rest.none());
+    if (!helps) return use->conflicts;
+    ASSIGN_OR_RETURN(auto way, PlanRepair(merged));
+    if (way && way->facts.supplied) {
+      ways_.push_back({kMerge, source.label, std::move(way->facts),
+                       WeighRepair() ? etcd::ReadKeys(*target_.data, merged) : nullptr});
+    }
+    return use->conflicts;
+  }
+
+  Status ReadRestoredKeys(const backup::Source& source, const backup::RestorePlan& restore,
+                          etcd::WayOut& way) const {
+    way.has_later_writes = restore.carries_log && way.facts.loss.entries == 0;
+    if (!restore.carries_log || way.has_later_writes) {
+      way.keys = source.moment.keys;
+      return {};
+    }
+    const backup::BackendWithLog both(target_.data.get(),
+                                      [&] { return backup::OpenPlainBase(source); });
+    ASSIGN_OR_RETURN(const auto joined, etcd::Inspect(both, backup::QuickInspection(restore)));
+    way.keys = etcd::ReadKeys(both, joined);
+    return {};
+  }
+
+  const datadir::Target& target_;
+  const etcd::Findings& old_;
+  std::optional<etcd::WayOut> repair_;
+  std::vector<etcd::WayOut> ways_;
+};
+
+Result<std::vector<etcd::WayOut>> FindWays(const datadir::Target& target, const etcd::Findings* old,
+                                           std::vector<backup::Source>& backups) {
+  const bool has_latest = backup::PutLatestFirst(backups);
+  std::vector<etcd::WayOut> ways;
+  auto next = backups.begin();
+  if (old != nullptr) {
+    WayFinder finder(target, *old);
+    RETURN_IF_ERROR(finder.AddRepair());
+    for (std::size_t usable = 0; next != backups.end() && usable < kMaxComparedBackups &&
+                                 (usable == 0 || finder.is_lossy());
+         ++next) {
+      ASSIGN_OR_RETURN(*next, backup::FindSoundSource(*target.data, *old, *next));
+      next->moment.keys = backup::ReadKeys(*next);
+      const Status added = finder.AddBackup(*next, has_latest && usable > 0);
+      if (!added && IsReadError(added.error())) return Fail(added.error());
+      if (added && !next->damage.is_fatal) ++usable;
+    }
+    ways = std::move(finder).Finish();
+  }
+  for (; next != backups.end(); ++next)
+    ways.emplace_back(UncomparedRestore(*next)).is_superseded =
+        has_latest && next != backups.begin();
+  return etcd::RankWays(std::move(ways));
 }
 
 }  // namespace
@@ -90,42 +190,36 @@ Result<etcd::OtherSource> TryRestore(const datadir::Target& target, const etcd::
 Result<std::vector<etcd::WayOut>> FindWaysOut(const datadir::Target& target,
                                               const etcd::Findings* old,
                                               std::vector<backup::Source> backups) {
-  ASSIGN_OR_RETURN(const auto repair, FindOwnRepair(target, old));
-  const bool has_latest = backup::PutLatestFirst(backups);
-  std::vector<etcd::OtherSource> sources;
-  bool is_settled = old == nullptr;
-  for (const backup::Source& source : backups) {
-    etcd::OtherSource other{.label = source.label, .loss = "all writes after the backup"};
-    if (!is_settled && sources.size() < kMaxComparedBackups) {
-      auto tried = TryRestore(target, *old, source);
-      if (!tried && IsReadError(tried.error())) return Fail(std::move(tried).error());
-      if (tried) other = *std::move(tried);
-      is_settled = other.loss.empty() || (repair && repair->loss.empty());
-    }
-    other.is_superseded = has_latest && !sources.empty() && !other.replays_wal;
-    sources.push_back(std::move(other));
-  }
-  return etcd::ListWaysOut(repair, sources);
+  return FindWays(target, old, backups);
 }
 
 Result<std::vector<etcd::WayOut>> FindWaysOut(const datadir::Target& target,
                                               const etcd::Findings* old, const OpenBackups& backups,
-                                              const BackupListing& listing) {
+                                              BackupListing& listing) {
   if (listing.newest.revision == 0) return FindWaysOut(target, old, {});
   backup::SourceOptions content;
   if (listing.obstacle) content.to_revision = listing.newest.revision;
-  ASSIGN_OR_RETURN(auto source,
+  std::vector<backup::Source> sources(1);
+  backup::Source& source = sources.front();
+  ASSIGN_OR_RETURN(source,
                    backup::OpenSource(backups.files(), backups.path(), backups.label(), content));
-  return FindWaysOut(target, old, {std::move(source)});
+  auto ways = FindWays(target, old, sources);
+  std::ranges::copy(source.avoided, std::back_inserter(listing.notes));
+  if (!source.damage.evidence.empty()) {
+    listing.notes.push_back(fmt::format("{} was made from a corrupt database: {}", source.base_path,
+                                        source.damage.evidence));
+  }
+  return ways;
 }
 
 Result<std::vector<etcd::WayOut>> FindWaysBeside(const datadir::Target& target,
                                                  const etcd::Findings& old,
                                                  const backup::Source& source,
                                                  const backup::RestorePlan& restore) {
-  ASSIGN_OR_RETURN(const auto repair, FindOwnRepair(target, &old));
-  ASSIGN_OR_RETURN(const etcd::OtherSource other, DescribeRestore(target, old, source, restore));
-  return etcd::ListWaysOut(repair, {&other, 1});
+  WayFinder finder(target, old);
+  RETURN_IF_ERROR(finder.AddRepair());
+  RETURN_IF_ERROR(finder.AddRestore(source, restore, /*is_older=*/false));
+  return etcd::RankWays(std::move(finder).Finish());
 }
 
 }  // namespace rescue::session

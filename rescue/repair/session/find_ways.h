@@ -1,8 +1,8 @@
-// Plans the repair of a member and the restore of its backups, for etcd::ListWaysOut. Nothing is written.
+// Plans the repair of a member and the restore of its backups, for etcd::RankWays. Nothing is written.
 #pragma once
 
 #include "rescue/etcd/backup/restore_builder.h"
-#include "rescue/etcd/compare/ways_out.h"
+#include "rescue/etcd/plan/ways_out.h"
 #include "rescue/repair/session/open_backups.h"
 
 namespace rescue::session {
@@ -13,12 +13,13 @@ Result<std::vector<etcd::WayOut>> FindWaysOut(const datadir::Target& target,
                                               const etcd::Findings* old,
                                               std::vector<backup::Source> backups);
 
-// The same for one file or store, as far as the listing has found it restorable.
+// The same for one file or store, as far as the listing has found it restorable. The listing
+// gets a note about each damaged snapshot.
 Result<std::vector<etcd::WayOut>> FindWaysOut(const datadir::Target& target,
                                               const etcd::Findings* old, const OpenBackups& backups,
-                                              const BackupListing& listing);
+                                              BackupListing& listing);
 
-// The same for a restore that is planned already.
+// The same for a restore that is planned already, from a source that FindSoundSource has returned.
 Result<std::vector<etcd::WayOut>> FindWaysBeside(const datadir::Target& target,
                                                  const etcd::Findings& old,
                                                  const backup::Source& source,

@@ -15,6 +15,7 @@
 #include "rescue/etcd/backup/backup_keys.h"
 #include "rescue/etcd/backup/member_base.h"
 #include "rescue/etcd/backup/restore_builder.h"
+#include "rescue/etcd/backup/sound_source.h"
 #include "rescue/repair/datadir/node_etcd.h"
 #include "rescue/repair/observe/other_copies.h"
 #include "rescue/repair/report/next_steps.h"
@@ -100,6 +101,7 @@ class FromElsewhere final : public Change {
   std::string unreadable_;  // why the member that is replaced could not be read
   std::optional<backup::MemberBase> member_base_;  // if the source is another member's database
   backup::Source source_;
+  std::string sound_snapshot_;
   backup::RestorePlan restore_;
   UniqueFd new_database_lock_;
   backup::Moment compared_;                    // the backup whose keys have been read
@@ -158,6 +160,11 @@ Status FromElsewhere::OpenSource(const Request& request, const datadir::Target& 
   }
   ASSIGN_OR_RETURN(source_,
                    backup::OpenSource(*from_.files, from_.path, options.from, options.content));
+  // A second plan does not inspect a snapshot again that was sound.
+  if (old != nullptr && source_.base_path != sound_snapshot_) {
+    ASSIGN_OR_RETURN(source_, backup::FindSoundSource(*target.data, *old, source_));
+    if (source_.damage.evidence.empty()) sound_snapshot_ = source_.base_path;
+  }
   if (from_.elsewhere)
     std::ranges::copy(from_.elsewhere->notes(), std::back_inserter(source_.notes));
   return {};

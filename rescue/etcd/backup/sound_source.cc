@@ -1,0 +1,78 @@
+#include "rescue/etcd/backup/sound_source.h"
+
+#include "rescue/common/base/activity.h"
+#include "rescue/etcd/backup/restore_builder.h"
+#include "rescue/etcd/inspect/identity.h"
+#include "rescue/etcd/inspect/overflow_check.h"
+#include "rescue/etcd/plan/strategies.h"
+
+namespace rescue::backup {
+namespace {
+
+Result<Source> VerifyChecksum(const Source& source, StoreObject& /*reading*/) {
+  ASSIGN_OR_RETURN(const auto file, OpenPlainBase(source));
+  Activity activity("verifying the snapshot", file->size());
+  const auto progress = [&](std::uint64_t done, std::uint64_t) { activity.Reach(done); };
+  ASSIGN_OR_RETURN(const SnapshotFile judged, JudgeSnapshot(*file, {.progress = progress}));
+  RETURN_IF_ERROR(AcceptBase(source, judged));
+  return source;
+}
+
+Result<SnapshotDamage> FindDamage(const FileView& data, const etcd::Findings& old,
+                                  const Source& source) {
+  const auto open = [&] { return OpenPlainBase(source); };
+  ASSIGN_OR_RETURN(etcd::Findings found, etcd::Inspect(BackendWithLog(nullptr, open),
+                                                       {.progress = {}, .recover = false}));
+  if (std::string invalid = etcd::FindCorruptStructure(found); !invalid.empty())
+    return SnapshotDamage{std::move(invalid), /*is_fatal=*/true};
+  if (std::string flaw = etcd::FindWrongContent(found); !flaw.empty())
+    return SnapshotDamage{std::move(flaw)};
+
+  // The member's WAL has checksums, so it shows which of the values are wrong.
+  const BackendWithLog both(&data, open);
+  found.log = old.log;
+  ASSIGN_OR_RETURN(found.torn_values, etcd::FindTornValues(both, found));
+  SnapshotDamage damage{.evidence = etcd::FindWrongContent(found), .keys = found.torn_values};
+  if (!damage.keys.empty() || !old.log || !etcd::IsMemberOfBackend(found) ||
+      old.log->Find(found.ConsistentIndex()) == nullptr)
+    return damage;
+  ASSIGN_OR_RETURN(const auto file, open());
+  RETURN_IF_ERROR(
+      etcd::CompareWithWal(both, *file, /*is_thorough=*/true, /*replays_wal=*/false, found));
+  if (!found.mismatches.empty() && !etcd::LogIsForeign(found))
+    damage.evidence = found.mismatches.front().reason;
+  return damage;
+}
+
+Result<Source> SkipDamagedSnapshot(Source source) {
+  // Plain snapshots have no deltas, so an older one cannot reach the same revision.
+  if (source.damage.is_fatal && !source.in_store) source.target = 0;
+  StoreObject damaged;
+  damaged.path = source.base_path;
+  ASSIGN_OR_RETURN(Source older, Avoid(source, damaged, {}));
+  older.avoided.back() =
+      fmt::format("skipped {}, which is corrupt: {}", source.base_path, source.damage.evidence);
+  return older;
+}
+
+}  // namespace
+
+Result<Source> FindSoundSource(const FileView& data, const etcd::Findings& old, Source source) {
+  const bool has_choice = source.store && Fulls(*source.store).size() > 1;
+  std::optional<Source> best;
+  for (std::size_t tried = 0; tried < kMaxSnapshotsTried; ++tried) {
+    // The restore itself reports a file that is unusable and that no other can replace.
+    if (has_choice) source = ReadSound(source, VerifyChecksum).value_or(source);
+    if (etcd::BackendIsLost(old))
+      source.damage = FindDamage(data, old, source).value_or(SnapshotDamage());
+    RETURN_IF_ERROR(source.files->WasRead());
+    if (source.damage.evidence.empty() || !has_choice) return source;
+    if (!best || (best->damage.is_fatal && !source.damage.is_fatal)) best = source;
+    auto older = SkipDamagedSnapshot(source);
+    if (!older) break;
+    source = *std::move(older);
+  }
+  return *std::move(best);
+}
+
+}  // namespace rescue::backup
