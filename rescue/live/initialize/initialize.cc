@@ -170,13 +170,13 @@ Status RefuseOtherVoters(const Request& request, const InitializeRequest& wanted
   const bool is_unknown = others.empty() && !validated.knows_members;
   if (wanted.configured_others && (is_unknown || validated.is_empty)) {
     others = *wanted.configured_others;
-  } else if (is_unknown) {
+  } else if (is_unknown && validated.verdict.backup.revision > 0) {
     ASSIGN_OR_RETURN(others, OtherVotersInBackup(request, validated.clues));
   }
   if (others.empty()) return {};
   return Fail(
       ErrorKind::kRefused, "initialize-not-alone",
-      fmt::format("{}; a restore would start a second cluster beside {}",
+      fmt::format("{}; a repair or a restore would start a second cluster beside {}",
                   DescribeFailedValidation(validated.verdict), causes::NamesOf(others)),
       "if the other members have quorum, replace this one with `etcd-rescue rejoin`; "
       "otherwise run `etcd-rescue diagnose`, or `etcd-rescue apply --from` if all are lost");
@@ -255,6 +255,16 @@ Status Initialize(const Request& request, const InitializeRequest& wanted, Obser
 
   ASSIGN_OR_RETURN(const auto repair, ChooseRepair(place, validated, store, observer));
   if (repair) {
+    if (!validated.knows_members && wanted.validation != Validation::kFull) {
+      // Only a full validation recovers the member list from a corrupt database.
+      InitializeRequest full = wanted;
+      full.validation = Validation::kFull;
+      Outcome outcome;
+      ASSIGN_OR_RETURN(const Validated recovered, Validate(place, full, observer, outcome));
+      validated.other_voters = recovered.other_voters;
+      validated.knows_members = recovered.knows_members;
+    }
+    RETURN_IF_ERROR(RefuseOtherVoters(request, wanted, validated));
     done.repairs = true;
     // The restore that was agreed to would lose the same writes, and more.
     place.change.options.accept_loss = repair->loses_own_writes();

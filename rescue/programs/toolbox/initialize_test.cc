@@ -320,6 +320,20 @@ TEST_CASE("InitializeKeepsAnIntactDatabaseThatIsAheadOfTheBackup") {
   CHECK(scene.Do(data, {}).document["initialize"]["backend_revision"] >= revision);
 }
 
+TEST_CASE("InitializeDoesNotRepairOneOfSeveralVoters") {
+  const Initializing scene(/*is_only_member=*/false);
+  const std::string data = scene.survivor.data();
+  REQUIRE(Ask({"apply", data, "--strategy=restore", "--bump-revision=0", "--yes"}).status == 0);
+  const std::string name = Ask({"plan", data}).document["plan"]["survivor"]["name"];
+  fs::remove_all(data + "/member/wal");
+  const auto before = TreeOf(data);
+  auto answer =
+      scene.Do(data, {"--name", name, "--initial-cluster",
+                      name + "=http://10.0.0.1:2380,added=http://10.0.0.2:2380", "--yes"});
+  CHECK(answer.document["error"]["code"] == "initialize-not-alone");
+  CHECK(TreeOf(data) == before);
+}
+
 TEST_CASE("InitializeKeepsAMemberThatEtcdCanStartWithoutItsSnapFiles") {
   const Initializing scene;
   const Unpacked member("3423-leader-snap");
