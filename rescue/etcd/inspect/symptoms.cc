@@ -29,26 +29,24 @@ Status CompareNewestWrites(const FileView& data, const ReadableFile& file, bool 
   return {};
 }
 
-// If etcd has skipped a write, it then rejects each transaction that names that revision. A single
-// unknown revision may be a client's mistake.
+// Only requests that had to write count. A failed guard may be a client's mistake.
 void LookForSkippedWrites(Findings& findings) {
   if (!findings.history || findings.history->answer == Continuity::kDiffers) return;
   const HistoryVerdict& history = *findings.history;
   auto& replay = findings.full_replay;
-  const bool skipped = history.missing > 0 || history.unseen > 1;
+  const bool skipped = history.missing > 0;
   if (!skipped || (replay && replay->is_reproducible) || !findings.newer_past.empty()) return;
   // An earlier rescue has reported them.
   if (history.newest_misfit <= LastEntryBeforeRescue(*findings.log)) return;
   if (replay && replay->changed == 0) {
-    replay->changed = history.missing + history.unseen;
+    replay->changed = history.missing;
     return;
   }
   findings.has_skipped = true;
   findings.newer_past = fmt::format(
       "recent writes are missing: {} in the WAL {} not match the database. Prefer another member "
       "or a backup",
-      Plural(history.missing + history.unseen, "# request", "# requests"),
-      Plural(history.missing + history.unseen, "does", "do"));
+      Plural(history.missing, "# request", "# requests"), Plural(history.missing, "does", "do"));
 }
 
 }  // namespace

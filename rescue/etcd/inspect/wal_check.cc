@@ -125,7 +125,10 @@ class MismatchFinder {
   // The matched writer may be a rejected transaction that repeats an earlier put among others.
   bool HasOtherWriter(const RevisionRecords& revision) const {
     const std::size_t count = revision.records.size();
-    if (*revision.writer < certain_ || revision.records.front().revision.sub >= count) return false;
+    const bool is_guarded = !window_[*revision.writer].request.operation.comparisons.empty();
+    if ((*revision.writer < certain_ && !is_guarded) ||
+        revision.records.front().revision.sub >= count)
+      return false;
     return std::ranges::any_of(window_.subspan(*revision.writer + 1), [&](const WalRequest& it) {
       return CountCertainRecords(it.request.operation) <= count &&
              NamedWrites(it.request).MayLeaveAll(revision.records);

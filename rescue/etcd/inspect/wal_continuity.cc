@@ -1,11 +1,11 @@
 #include "rescue/etcd/inspect/wal_continuity.h"
 
 #include <ranges>
-#include <unordered_map>
 
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/inspect/forced_change.h"
 #include "rescue/etcd/mvcc/backend.h"
+#include "rescue/etcd/mvcc/bump.h"
 #include "rescue/etcd/raftlog/snap.h"
 
 namespace rescue::etcd {
@@ -92,16 +92,19 @@ class HistoryComparison {
   }
 
   // Returns the state that a key had before the `later` requests, if none of them has changed it.
-  KeySpace::Former StatesBefore(const TouchedKeys& later) const {
-    std::unordered_map<std::string_view, KeyState> newest;
+  // While `exact` is not 0, it returns the state at that revision instead.
+  KeySpace::Former StatesBefore(const TouchedKeys& later, const std::uint64_t& exact) const {
+    std::map<std::pair<std::string_view, std::uint64_t>, KeyState, std::greater<>> states;
     for (const RevisionRecords* const revision : revisions_) {
-      for (const HeldRecord& it : revision->records) newest.try_emplace(it.key, it.state);
+      for (const HeldRecord& it : revision->records)
+        states.try_emplace({it.key, revision->main}, it.state);
     }
-    return [&later, newest = std::move(newest), has_all = alignment_.has_all_revisions](
+    return [&later, &exact, states = std::move(states), has_all = alignment_.has_all_revisions](
                std::string_view key) -> std::optional<KeyState> {
-      const auto it = newest.find(key);
-      if (later.Contains(key) || (it == newest.end() && !has_all)) return std::nullopt;
-      const KeyState state = it == newest.end() ? KeyState() : it->second;
+      const auto it = states.lower_bound({key, exact != 0 ? exact : UINT64_MAX});
+      const bool is_held = it != states.end() && it->first.first == key;
+      if ((exact == 0 && later.Contains(key)) || (!is_held && !has_all)) return std::nullopt;
+      const KeyState state = is_held ? it->second : KeyState();
       return state.created == 0 && later.revokes_leases() ? std::nullopt : std::optional(state);
     };
   }
@@ -128,8 +131,13 @@ class HistoryComparison {
     if (at == revisions_.size() || !revisions_[at]->writer) at = 0;
     std::uint64_t next = at == 0 ? latest_ + 1 : revisions_[at - 1]->main;
     TouchedKeys later;
-    const KeySpace space(StatesBefore(later), Users());
+    std::uint64_t exact = 0;  // the revision at which etcd applied the request, if that is certain
+    const KeySpace space(StatesBefore(later, exact), Users());
     for (const LoggedWrite& write : writes_) {
+      const bool follows_writer =
+          at < revisions_.size() && revisions_[at]->writer && revisions_[at]->main + 1 == next;
+      const bool precedes_anchor = at == 0 || revisions_[at - 1]->is_anchor;
+      exact = follows_writer && precedes_anchor && next > compacted_ ? next - 1 : 0;
       if (at < revisions_.size() && revisions_[at]->writer == write.position) {
         // Deletions have no value that could tell histories apart.
         const auto deletes = [](const HeldRecord& it) { return it.state.created == 0; };
@@ -137,12 +145,21 @@ class HistoryComparison {
         next = revisions_[at++]->main;
       } else if (at == revisions_.size() && !alignment_.has_all_revisions) {
         break;
-      } else if (HadToWrite(write, space, next)) {
+      } else if (HadToWrite(write, space, next) && !IsRepeatedUnderGuard(write, at)) {
         CountMissing(write.logged, later, at < revisions_.size() ? revisions_[at]->main : 0, next);
       }
       later.Add(write.logged.request);
     }
     if (tally_.missing == 0) tally_.found_first = tally_.found;
+  }
+
+  // One of the newest `count` revisions may be matched with a failed repetition of `write`.
+  bool IsRepeatedUnderGuard(const LoggedWrite& write, std::size_t count) const {
+    const NamedWrites named(write.logged.request);
+    return std::ranges::any_of(std::span(revisions_).first(count), [&](const RevisionRecords* it) {
+      return it->writer && !alignment_.window[*it->writer].request.operation.comparisons.empty() &&
+             named.MayLeaveAll(it->records);
+    });
   }
 
   bool HadToWrite(const LoggedWrite& write, const KeySpace& space, std::uint64_t revision) {
@@ -175,6 +192,28 @@ class HistoryComparison {
                     write.entry.index, Printable(key, 60));
   }
 
+  std::uint64_t CountAppliedRequests() const {
+    return static_cast<std::uint64_t>(std::ranges::count_if(
+        log_.entries,
+        [&](const raftlog::EntryRef& ref) { return ref.index <= applied_ && ref.has_request(); }));
+  }
+
+  // Any client can send wrong guards, so they only confirm another sign of a different history.
+  bool HasOtherEvidence() const {
+    if (tally_.missing > 0 && !IsExplainedByForcedChange()) return true;
+    if (applied_ > log_.last_index() || !log_.CanReplayAfter(applied_)) return true;
+    const auto members = ReadSmallBuckets(backend_).members;
+    if (!compat::Contains(members, log_.metadata.node_id, &raftlog::Member::id)) return true;
+    if (log_.Find(1) == nullptr || BeganWithARestore(log_) || LastEntryBeforeRescue(log_) != 0) {
+      return false;
+    }
+    // In a cluster that began empty, every revision took a request.
+    const std::uint64_t requests = CountAppliedRequests();
+    return latest_ % kRevisionUnit > requests + 1 ||
+           (alignment_.window.size() == requests && !revisions_.empty() &&
+            !revisions_.back()->writer);
+  }
+
   // Who puts an older db beside a whole log has etcd apply all of it a second time: the newest writes
   // are there, but not what those who wrote them had read. The same where etcd has skipped writes.
   Result<bool> JudgeKnown() {
@@ -185,16 +224,14 @@ class HistoryComparison {
         ASSIGN_OR_RETURN(const auto is_true, WasSeen(seen));
         if (!is_true) continue;
         ++history_.named;
-        if (*is_true) continue;
-        ++history_.unseen;
-        history_.newest_misfit = std::max(history_.newest_misfit, it.logged.entry.index);
+        if (!*is_true) ++history_.unseen;
       }
     }
     const bool most = history_.named == kEnough && 3 * history_.unseen > 2 * kEnough;
     const bool is_restored = BeganWithARestore(log_);
     // After a restore clients name what they had read before, until they have read it anew.
     if (is_restored && !most) history_.named = history_.unseen = 0;
-    return most && !is_restored && log_.entries.front().index == 1 &&
+    return most && !is_restored && log_.entries.front().index == 1 && HasOtherEvidence() &&
            Answer(
                Continuity::kDiffers,
                fmt::format(
@@ -229,10 +266,11 @@ class HistoryComparison {
         (tally_.found >= kEnough || tally_.undecided <= kEnough * tally_.found);
     // Beyond so many writes in a row, others belong to a past that etcd itself has left behind.
     const bool left_behind = !few_missing && tally_.found_first >= kEnough;
-    if (tally_.missing > 0 && !left_behind && !IsExplainedByForcedChange()) {
+    if (tally_.missing > 0 && (!left_behind || history_.unseen > 1) &&
+        !IsExplainedByForcedChange()) {
       history_.missing = tally_.missing;
     }
-    history_.newest_misfit = std::max(history_.newest_misfit, tally_.newest_missing);
+    history_.newest_misfit = tally_.newest_missing;
     if (!few_missing && !left_behind) return false;
     return Answer(
         Continuity::kContinues,
@@ -270,9 +308,7 @@ class HistoryComparison {
     }
     if (first != 1 || snapshot_at(1, applied_) || tally_.found > 0) return false;
     // A cluster that began empty: every revision took a request.
-    const auto requests = static_cast<std::uint64_t>(std::ranges::count_if(
-        log_.entries,
-        [&](const raftlog::EntryRef& ref) { return ref.index <= applied_ && ref.has_request(); }));
+    const std::uint64_t requests = CountAppliedRequests();
     if (latest_ <= requests + 1) return false;
     return Answer(
         Continuity::kDiffers,
@@ -331,7 +367,7 @@ class HistoryComparison {
           Continuity::kContinues,
           fmt::format("the database matches {} of the {} that recent requests in the WAL refer to",
                       true_, Plural(true_ + false_, "# revision", "# revisions")));
-    } else if (false_ > 4 * true_ + 1) {  // one may be anybody's mistake
+    } else if (false_ > 4 * true_ + 1 && HasOtherEvidence()) {
       Answer(
           Continuity::kDiffers,
           fmt::format(

@@ -34,7 +34,7 @@ struct HistoryVerdict {
   // and both are 0.
   std::uint64_t named = 0;
   std::uint64_t unseen = 0;
-  std::uint64_t newest_misfit = 0;  // The newest entry that `missing` or `unseen` counts.
+  std::uint64_t newest_misfit = 0;  // The newest entry that `missing` counts.
 };
 
 // Any log with any backend, a snapshot file's database among them; `files` is what the log was read

@@ -48,8 +48,25 @@ void AddAnchorsByValue(std::span<const WalRequest> window,
   }
 }
 
-// Of several requests with the same guard, it is not known which one succeeded.
-void AddAnchorsByGuard(std::span<const WalRequest> window, std::vector<Anchor>& anchors) {
+// Of several requests with the same guard, it is not known which one succeeded. A client may name
+// any revision, so the records count for more than a guard.
+void AddAnchorsByGuard(std::span<const WalRequest> window,
+                       std::span<const RevisionRecords> revisions, std::vector<Anchor>& anchors) {
+  std::vector<bool> is_anchored(window.size());
+  for (const Anchor& it : anchors) is_anchored[it.position] = true;
+  const auto records_of = [&](std::uint64_t main) -> std::span<const HeldRecord> {
+    const auto it =
+        std::ranges::lower_bound(revisions, main, std::greater(), &RevisionRecords::main);
+    if (it == revisions.end() || it->main != main) return {};
+    return it->records;
+  };
+  std::unordered_set<std::string_view> misnamed;  // keys whose guards have proved unreliable
+  for (const WalRequest& it : window) {
+    for (const auto& [key, revision] : SeenBy(it.request)) {
+      const auto held = records_of(revision);
+      if (!held.empty() && !compat::Contains(held, key, &HeldRecord::key)) misnamed.insert(key);
+    }
+  }
   struct LastWrite {
     std::optional<std::size_t> position;  // if it is the only one that can have succeeded
     std::optional<std::uint64_t> seen;    // the highest revision that a guard has named
@@ -70,7 +87,10 @@ void AddAnchorsByGuard(std::span<const WalRequest> window, std::vector<Anchor>& 
       last.position.reset();
       continue;
     }
-    if (last.position) anchors.push_back({*last.position, guard->revision});
+    if (last.position && !is_anchored[*last.position] && !misnamed.contains(guard->key) &&
+        NamedWrites(window[*last.position].request).MayLeaveAll(records_of(guard->revision))) {
+      anchors.push_back({*last.position, guard->revision});
+    }
     const bool is_put = request.operation.success.front().kind == Operation::Kind::kPut;
     last = {is_put ? std::optional(position) : std::nullopt, guard->revision};
   }
@@ -193,7 +213,7 @@ std::vector<Anchor> FindAnchors(std::span<const WalRequest> window,
   std::vector<Anchor> by_value;
   AddAnchorsByValue(window, revisions, by_value);
   std::vector<Anchor> candidates = by_value;
-  AddAnchorsByGuard(window, candidates);
+  AddAnchorsByGuard(window, revisions, candidates);
   std::vector<Anchor> anchors = KeepConsistent(window, std::move(candidates));
   // A WAL with few writes may have no second anchor.
   const bool is_single =

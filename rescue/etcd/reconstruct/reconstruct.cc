@@ -231,6 +231,11 @@ class Reconstructor {
       if (missing < kRevisionUnit / 2 && !roots_.empty()) loss.writes += missing;
     }
     loss.writes = std::max(loss.writes, keys.lost_revisions);
+    if (fill.has_reused_revisions) {
+      loss.doubts.emplace_back(
+          "etcd has run without some writes and has reused their revisions, so writes from "
+          "before or after that may be missing");
+    }
     if (fill.conflicts > kMaxHarmlessConflicts) {
       loss.doubts.push_back(fmt::format(
           "{} in the database {} with the WAL, and {} replaced by its writes",

@@ -99,9 +99,20 @@ class SegmentReplayer {
     return !presumed_keys_.contains(key) && !MayMissWrites(known.revision + 1, start_);
   }
 
+  // The compaction would have removed the key's older record if the guard were right.
+  bool HasKeptOlderRecord(const SeenRevision& guard) const {
+    const KnownState kept = evidence_.history.At(guard.key, evidence_.compacted);
+    const bool is_on_pages =
+        evidence_.Find(kept.revision) != nullptr || !evidence_.explained.Contains(kept.revision);
+    return kept.state.created != 0 && is_on_pages && !kept.is_compacted &&
+           kept.revision < guard.revision && guard.revision <= evidence_.compacted &&
+           !evidence_.holes.ContainsAny(kept.revision, evidence_.compacted);
+  }
+
   // A guard that names a missing revision shows that the key existed there.
   bool NamesMissingWrite(const SeenRevision& guard, const KnownState& known) const {
-    return guard.revision > known.revision && MayMissWrites(guard.revision, guard.revision);
+    return guard.revision > known.revision && MayMissWrites(guard.revision, guard.revision) &&
+           !HasKeptOlderRecord(guard);
   }
 
   // No later write that is missing could make this guard hold.
@@ -210,6 +221,10 @@ class SegmentReplayer {
     const bool fits = held != nullptr && NamedWrites(write.request()).MayLeaveAll(held->records);
     const bool is_other = held != nullptr && !fits && !NamesKeyOf(write.request(), *held);
     const bool is_counted = presume_ == Presume::kWritten || presume_ == Presume::kNotWritten;
+
+    const bool had_to_write =
+        effect.is_certain && effect.may_write && !has_presumed_write_ && !has_presumed_no_write_;
+    if (had_to_write && !fits && segment_.taken == nullptr) segment_.taken = held;
 
     std::optional<bool> wrote;
     if (write.anchor != 0) {

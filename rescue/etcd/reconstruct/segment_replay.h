@@ -48,6 +48,8 @@ struct ReplayedSegment {
   std::uint64_t revision = 0;  // after these
   // Outcomes were presumed in both directions, so the right number of revisions proves nothing.
   bool is_ambiguous = false;
+  // The first revision that a request had to write, but of which the pages have other records.
+  const RevisionRecords* taken = nullptr;
 };
 
 struct ReplayEvidence {

@@ -59,6 +59,8 @@ struct WalFill {
   // Revisions that the WAL confirms, and revisions of the pages that no request has written.
   std::uint64_t agreements = 0;
   std::uint64_t conflicts = 0;
+  // etcd has run without some writes, and has given their revisions to later ones.
+  bool has_reused_revisions = false;
 
   std::uint64_t consistent_index = 0;
   std::uint64_t last_revision = 0;

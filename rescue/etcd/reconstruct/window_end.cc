@@ -75,7 +75,7 @@ void WindowFill::ExplainTail() {
   const std::uint64_t wanted = LastWantedEntry();
   for (const PendingWrite& write : WritesUpTo(position_->run_end)) {
     if (write.index() > wanted && position_->revision >= highest()) return;
-    const auto segment = ReplaySegment(evidence(), {&write, 1}, position_->revision, presume);
+    const auto segment = ReplayNext({&write, 1}, presume);
     if (segment.count == 0) return;
     Accept(segment);
   }

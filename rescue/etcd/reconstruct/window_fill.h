@@ -63,6 +63,7 @@ class WindowFill {
   std::span<const PendingWrite> WritesBetween(std::size_t first, std::size_t end) const;
   std::span<const PendingWrite> WritesUpTo(std::uint64_t index) const;
   bool ExplainSegment(std::size_t last);
+  bool DropFalseAnchor(std::size_t last);
   void SkipToAnchor(std::size_t last);
   bool LacksPutBefore(std::size_t anchor) const;
   std::size_t ExplainBackwards(const WalPosition& before, std::size_t last);
@@ -70,6 +71,7 @@ class WindowFill {
 
   // window_records.cc
   void NoteUnexplained(std::span<const PendingWrite> writes, std::uint64_t before);
+  ReplayedSegment ReplayNext(std::span<const PendingWrite> writes, Presume presume);
   void Accept(const ReplayedSegment& segment);
   void Supply(const ReplayedWrite& write);
   bool IsWrittenElsewhere(const RevisionRecords& revision);

@@ -1,4 +1,5 @@
 // Turns explained writes into records, and unexplained ones into doubts.
+#include "rescue/etcd/mvcc/bump.h"
 #include "rescue/etcd/reconstruct/older_wal.h"
 #include "rescue/etcd/reconstruct/window_fill.h"
 
@@ -43,6 +44,17 @@ void WindowFill::NoteUnexplained(std::span<const PendingWrite> writes, std::uint
       if (it.range_end.empty()) fill_.doubts.push_back({std::string(it.key), before});
     });
   }
+}
+
+// Replays from the current position. An earlier rescue has reported the reuse that came before it.
+ReplayedSegment WindowFill::ReplayNext(std::span<const PendingWrite> writes, Presume presume) {
+  ReplayedSegment segment = ReplaySegment(evidence(), writes, position_->revision, presume);
+  if (segment.taken != nullptr && segment.taken->writer &&
+      window_[*segment.taken->writer].entry.index > writes.front().index() &&
+      writes.front().index() > LastEntryBeforeRescue(sources_.log)) {
+    fill_.has_reused_revisions = true;
+  }
+  return segment;
 }
 
 // Takes over the writes of a segment that begins at the current position.

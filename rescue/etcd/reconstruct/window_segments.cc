@@ -15,7 +15,7 @@ Status WindowFill::Fill(bool is_newest) {
   for (std::size_t i = 0; i < writes_.size(); ++i) {
     if (writes_[i].anchor == 0) continue;
     if (is_newest && writes_[i].anchor > highest() && writes_[i].index() > LastWantedEntry()) break;
-    if (position_ && ExplainSegment(i)) continue;
+    if (position_ && (ExplainSegment(i) || DropFalseAnchor(i))) continue;
     if (is_newest && position_ && HasHolesUpTo(writes_[i].anchor) && CanLeaveRestToEtcd()) {
       leaves_rest_to_etcd_ = true;
       return {};
@@ -39,7 +39,7 @@ bool WindowFill::ExplainSegment(std::size_t last) {
   if (writes_[last].index() > position_->run_end) return false;
   const auto writes = WritesBetween(position_->next, last + 1);
   for (const Presume presume : {Presume::kWritten, Presume::kNotWritten}) {
-    const ReplayedSegment segment = ReplaySegment(evidence(), writes, position_->revision, presume);
+    const ReplayedSegment segment = ReplayNext(writes, presume);
     if (segment.count < writes.size() || segment.is_ambiguous) continue;
     Accept(segment);
     return true;
@@ -47,12 +47,31 @@ bool WindowFill::ExplainSegment(std::size_t last) {
   return false;
 }
 
+// An anchor that no value proves rests on a client's guard. Returns true if it is dropped, because
+// the writes up to it can be explained without it.
+bool WindowFill::DropFalseAnchor(std::size_t last) {
+  PendingWrite& write = writes_[last];
+  const RevisionRecords* const held = evidence().Find(write.anchor);
+  if (!FindGuard(write.request()) || (held != nullptr && held->is_anchor) ||
+      write.index() > position_->run_end)
+    return false;
+  const std::uint64_t anchor = std::exchange(write.anchor, 0);
+  const auto writes = WritesBetween(position_->next, last + 1);
+  const ReplayedSegment segment = ReplayNext(writes, Presume::kNothing);
+  if (segment.count == writes.size()) {
+    Accept(segment);
+  } else {
+    write.anchor = anchor;
+  }
+  return write.anchor == 0;
+}
+
 // Explains what is certain on both sides of the unexplained writes before the anchor `last`.
 void WindowFill::SkipToAnchor(std::size_t last) {
   const PendingWrite& anchor = writes_[last];
   if (position_) {
     const auto writes = WritesUpTo(std::min(position_->run_end, anchor.index() - 1));
-    const auto segment = ReplaySegment(evidence(), writes, position_->revision, Presume::kNothing);
+    const auto segment = ReplayNext(writes, Presume::kNothing);
     if (segment.revision < anchor.anchor) Accept(segment);
   }
   const WalPosition before = position_.value_or(WalPosition{.revision = 1});

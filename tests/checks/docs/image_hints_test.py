@@ -19,7 +19,8 @@ NOT_IN_THE_IMAGE = re.compile(r"rescue/(programs/toolbox|live/(?!store_reader|ne
 # These are findings of an inspection or of a header check, and never the reason why a command fails.
 ONLY_FINDINGS = {"alarm-corrupt", "alarm-in-log", "alarm-nospace", "auth-enabled", "copies-differ", "copy-damaged",
                  "downgrade-in-progress", "entries-above-commit", "epoch-game", "interrupted-write", "lost-learners",
-                 "lost-unstarted", "members-disagree", "no-integrity", "tail-only-in-log", "v2-keys", "writes-in-doubt"}
+                 "lost-unstarted", "members-disagree", "no-integrity", "tail-only-in-log", "v2-keys", "writes-in-doubt",
+                 "failed-guards"}
 NEEDS_SHELL = re.compile(
     r"`|\b(run (plan|apply|undo|verify|inspect|diagnose|the \w+ command|as root)|(this|the) command|free (some|up)|move \S+ away|"
     r"dmesg|ddrescue|modprobe|u?mount|dmsetup|cryptsetup|e2fsck|mdadm|sfdisk|blockdev|etcdctl|kubectl|systemctl|curl|tpm2_\w+|"
