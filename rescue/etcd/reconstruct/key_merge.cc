@@ -44,6 +44,13 @@ bool IsUsable(const LeafRecord& it) {
   return it.trust != Trust::kCorrupt && !kubernetes::IsCorrupt(it.record.value);
 }
 
+// Damage that changes both the key and the value also destroys the fields between them.
+bool AreDifferentWrites(const OpenLeaf& a, const OpenLeaf& b) {
+  return a.next().trust != Trust::kCorrupt && b.next().trust != Trust::kCorrupt &&
+         !Equal(a.next().record.key, b.next().record.key) &&
+         ToMergedRecord(a).state().value != ToMergedRecord(b).state().value;
+}
+
 // Returns how likely the content of one of several different copies is.
 auto RateContent(const OpenLeaf& copy, std::span<const OpenLeaf* const> copies) {
   const LeafRecord& it = copy.next();
@@ -83,6 +90,7 @@ MergedRecord MergeCopies(std::span<const OpenLeaf* const> copies, const ScannedF
   MergedRecord merged = ToMergedRecord(content);
   for (const OpenLeaf* const copy : copies) {
     merged.survived = std::max(merged.survived, copy->leaf->compacted);
+    merged.is_reused = merged.is_reused || AreDifferentWrites(content, *copy);
     if (copy == &content || !AreEqualCopies(content, *copy)) continue;
     merged.has_second_copy = true;
     merged.is_linked = merged.is_linked || copy->leaf->is_linked;

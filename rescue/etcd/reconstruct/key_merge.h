@@ -23,6 +23,7 @@ struct MergedRecord {
 
   bool has_second_copy = false;  // which is equal
   bool is_disputed = false;      // Another copy differs, and is just as likely.
+  bool is_reused = false;        // Another page has a different write at this revision.
   bool is_linked = false;        // The tree that etcd would open has this copy.
   bool is_compacted = false;     // A leaf or a tree shows that a compaction has removed it.
   std::uint64_t survived = 0;    // It was still there after this compaction.

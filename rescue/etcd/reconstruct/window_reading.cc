@@ -52,6 +52,7 @@ Status WindowFill::AlignUpTo(std::uint64_t highest) {
   RETURN_IF_ERROR(sources_.pages.ForEach(first_revision_, highest, [&](const MergedRecord& it) {
     if (it.trust == Trust::kCorrupt) return;
     const std::uint64_t main = it.record.revision.main;
+    if (it.is_reused && main > sources_.pages.compacted()) fill_.has_reused_revisions = true;
     if (revisions_.empty() || revisions_.back().main != main) revisions_.emplace_back().main = main;
     revisions_.back().records.push_back(
         {it.record.revision, std::string(AsText(it.record.key)), it.state()});
