@@ -1,9 +1,12 @@
 #include "rescue/etcd/backup/sound_source.h"
 
 #include "rescue/common/base/activity.h"
+#include "rescue/etcd/backup/backup_keys.h"
 #include "rescue/etcd/backup/restore_builder.h"
+#include "rescue/etcd/bolt/leaves.h"
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/etcd/inspect/overflow_check.h"
+#include "rescue/etcd/kubernetes/object.h"
 #include "rescue/etcd/plan/strategies.h"
 
 namespace rescue::backup {
@@ -16,6 +19,35 @@ Result<Source> VerifyChecksum(const Source& source, StoreObject& /*reading*/) {
   ASSIGN_OR_RETURN(const SnapshotFile judged, JudgeSnapshot(*file, {.progress = progress}));
   RETURN_IF_ERROR(AcceptBase(source, judged));
   return source;
+}
+
+// Returns the keys whose current value does not decode, or may be one of the `torn` ones.
+Result<std::set<std::string>> FindCorruptValues(const Source& source, const ReadableFile& file,
+                                                const std::set<std::string>& torn) {
+  // If more values than these do not decode, clients store data that only resembles objects.
+  constexpr std::size_t kMaxUndecodable = 16;
+  ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(file));
+  ASSIGN_OR_RETURN(const auto bucket, database.FindBucket(AsBytes(etcd::kKeyBucket)));
+  std::vector<std::pair<std::string, std::uint64_t>> suspects;
+  std::size_t undecodable = 0;
+  const auto visit = [&](ByteView key, ByteView value, bool /*is_bucket*/) {
+    const auto record = etcd::DecodeKeyRecord(key, value);
+    if (!record || record->tombstone) return true;
+    std::string name(AsText(record->key));
+    if (torn.contains(name) ||
+        (kubernetes::IsCorrupt(record->value) && ++undecodable <= kMaxUndecodable))
+      suspects.emplace_back(std::move(name), record->revision.main);
+    return true;
+  };
+  if (bucket) RETURN_IF_ERROR(bolt::ForEachInFileOrder(file, database.meta(), *bucket, visit));
+  const auto index = suspects.empty() ? nullptr : ReadKeys(source);
+  if (!index || undecodable > kMaxUndecodable) return torn;
+  std::set<std::string> keys;
+  for (const auto& [key, revision] : suspects) {
+    const etcd::KeyVersion* const newest = index->Find(etcd::HashOfKey(key));
+    if (newest != nullptr && newest->modified == revision) keys.insert(key);
+  }
+  return keys;
 }
 
 Result<SnapshotDamage> FindDamage(const FileView& data, const etcd::Findings& old,
@@ -31,12 +63,13 @@ Result<SnapshotDamage> FindDamage(const FileView& data, const etcd::Findings& ol
   // The member's WAL has checksums, so it shows which of the values are wrong.
   const BackendWithLog both(&data, open);
   found.log = old.log;
-  ASSIGN_OR_RETURN(found.torn_values, etcd::FindTornValues(both, found));
+  ASSIGN_OR_RETURN(const auto file, open());
+  ASSIGN_OR_RETURN(const auto torn, etcd::FindTornValues(both, found));
+  ASSIGN_OR_RETURN(found.torn_values, FindCorruptValues(source, *file, torn));
   SnapshotDamage damage{.evidence = etcd::FindWrongContent(found), .keys = found.torn_values};
   if (!damage.keys.empty() || !old.log || !etcd::IsMemberOfBackend(found) ||
       old.log->Find(found.ConsistentIndex()) == nullptr)
     return damage;
-  ASSIGN_OR_RETURN(const auto file, open());
   RETURN_IF_ERROR(
       etcd::CompareWithWal(both, *file, /*is_thorough=*/true, /*replays_wal=*/false, found));
   if (!found.mismatches.empty() && !etcd::LogIsForeign(found))

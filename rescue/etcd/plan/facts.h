@@ -107,6 +107,7 @@ struct Risk {
   std::uint64_t alone_since = 0;        // the WAL entry of an earlier rescue, or 0
   bool has_torn_end = false;            // The WAL ends with an incomplete record.
   std::uint64_t unverified_writes = 0;  // in a WAL that may not belong to the database
+  bool has_failed_guards = false;       // Clients name revisions that their keys never had here.
   std::string last_sign;                // Findings::LastSign
 
   // Where the WAL does not prove who could vote, every listed member counts.

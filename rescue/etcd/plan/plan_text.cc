@@ -208,6 +208,10 @@ bool KeepsOwnWrites(const PlanFacts& facts) {
 // A loss without an upper bound includes these doubts already.
 std::string DescribeRiskInWal(const PlanFacts& facts) {
   if (!facts.loss.has_upper_bound() || facts.kept.source == Kept::Source::kBackup) return {};
+  if (facts.risk.has_failed_guards) {
+    return "recent transactions name revisions that their keys never had here. Unless a client is "
+           "wrong, etcd has skipped writes, so prefer another member";
+  }
   if (facts.risk.has_torn_end) {
     return "the WAL ends with an incomplete record; if this disk lost synced data in a power cut, "
            "an unknown number of acknowledged writes are missing";
@@ -277,8 +281,9 @@ PlanText DescribeFacts(const PlanFacts& facts, std::string_view place) {
   if (facts.has_supplied()) {
     text.kept.emplace_back(DescribeSupplied(facts, place));
   } else if (KeepsOwnWrites(facts)) {
-    text.kept.emplace_back(keeps_all ? fmt::format("every acknowledged write {}", place)
-                                     : "the acknowledged writes in this data directory");
+    text.kept.emplace_back(keeps_all && !facts.risk.has_failed_guards
+                               ? fmt::format("every acknowledged write {}", place)
+                               : fmt::format("the data of this member {}", place));
   }
   AddLostLines(facts, text);
   if (facts.may_return_keys()) {
@@ -401,9 +406,10 @@ void WarnOfDoubts(Plan& plan) {
         use->name, Plural(use->conflicts, "# record", "# records"),
         Printable(use->first_conflict, 200), use->proven_until));
   } else if (use && !plan.facts.loss.has_upper_bound()) {
-    plan.warnings.emplace_back(
-        fmt::format("{} is proven to have this member's history only up to revision {}", use->name,
-                    use->proven_until));
+    plan.warnings.push_back(
+        Offer("{} is proven to have this member's history only up to revision {}[; a plan without "
+              "<--merge> shows whether a restore loses less]",
+              use->name, use->proven_until));
   }
 }
 

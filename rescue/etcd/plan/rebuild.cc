@@ -3,6 +3,7 @@
 #include "rescue/etcd/bolt/node.h"
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/etcd/mvcc/alignment.h"
+#include "rescue/etcd/plan/other_voters.h"
 #include "rescue/etcd/plan/plan_steps.h"
 #include "rescue/etcd/plan/rebuild_wal.h"
 #include "rescue/etcd/plan/replayed_keys.h"
@@ -249,6 +250,11 @@ Result<Plan> PlanRebuild(const FileView& data, const Findings& findings, const P
   // The backend is made from this very log.
   if (unapplied.history) unapplied.history->answer = Continuity::kContinues;
   unapplied.newer_past = findings.has_skipped ? "" : findings.newer_past;
+  // A rebuild gives the revisions of healthy members. Without any, clients have seen the reused ones.
+  if (findings.recovery.loss.has_reused_revisions && !OthersMayHaveContinued(unapplied)) {
+    unapplied.recovery.loss.doubts = {
+        "etcd has reused revisions, so conditional writes may have other outcomes in the rebuild"};
+  }
   ASSIGN_OR_RETURN(Plan plan, PlanForceNewCluster(*fresh, unapplied, Onward(options)));
   plan.strategy = Strategy::kRebuild;
   PromiseState(unapplied, plan);

@@ -57,6 +57,7 @@ struct DatabaseLoss {
   // Writes may be missing that no evidence names, so there is no upper bound.
   bool has_gaps = false;
   std::vector<std::pair<std::uint64_t, std::uint64_t>> gaps;  // their first and last revisions
+  bool has_reused_revisions = false;
   bool risks_values = false;        // The damage is of a kind that can hide in an unverified value.
   std::vector<std::string> doubts;  // about anything but keys, one sentence each
 

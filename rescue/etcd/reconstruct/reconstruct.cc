@@ -231,6 +231,7 @@ class Reconstructor {
       if (missing < kRevisionUnit / 2 && !roots_.empty()) loss.writes += missing;
     }
     loss.writes = std::max(loss.writes, keys.lost_revisions);
+    loss.has_reused_revisions = fill.has_reused_revisions;
     if (fill.has_reused_revisions) {
       loss.doubts.emplace_back(
           "etcd has run without some writes and has reused their revisions, so writes from "

@@ -161,6 +161,24 @@ const etcd::WayOut* FindBetterMerge(const Outcome& outcome) {
   return is_best ? outcome.ways_out.data() : nullptr;
 }
 
+// The first line of a plan, after the member's name.
+std::string DescribeVerdict(const Outcome& outcome) {
+  const etcd::Plan& plan = *outcome.plan;
+  if (const etcd::WayOut* const merge = FindBetterMerge(outcome)) {
+    return merge->is_best ? " can be restored, but a repair with the same backup loses less."
+                          : " can be restored or repaired, and each way loses something else.";
+  }
+  const auto& ways = outcome.ways_out;
+  if (ways.size() > 1 && ways[0].kind == etcd::WayOut::Kind::kRepair && ways[0].wrong &&
+      ways.back().wrong && ways[0].wrong->count < ways.back().wrong->count)
+    return " can be restored, but a repair without the backup loses less.";
+  return fmt::format(" can be {} as a single-member cluster{}.",
+                     plan.database.compaction ? "compacted and run" : "recovered",
+                     plan.facts.loses_data()        ? ", but some data is lost"
+                     : plan.facts.may_return_keys() ? ", but deleted keys may return"
+                                                    : "");
+}
+
 void OfferMerge(const etcd::WayOut& way, const std::string& apply, Lines& lines) {
   lines.push_back(
       {way.is_best ? "better" : "or",
@@ -216,17 +234,8 @@ void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& nex
     lines.push_back({NextLabel(outcome.options), next.apply + AddedFlags(outcome), true});
     return;
   }
-  lines.push_back({"", fmt::format("{} can be {} as a single-member cluster{}.", survivor,
-                                   plan.database.compaction ? "compacted and run" : "recovered",
-                                   plan.facts.loses_data()        ? ", but some data is lost"
-                                   : plan.facts.may_return_keys() ? ", but deleted keys may return"
-                                                                  : "")});
+  lines.push_back({"", survivor + DescribeVerdict(outcome)});
   const etcd::WayOut* const merge = FindBetterMerge(outcome);
-  if (merge != nullptr)
-    lines.back().text =
-        survivor + (merge->is_best
-                        ? " can be restored, but a repair with the same backup loses less."
-                        : " can be restored or repaired, and each way loses something else.");
   std::vector<Prose> warnings = plan.warnings;
   for (const std::string& line : plan.facts.left_behind) std::erase(warnings, line);
   // The question covers members that were asked and did not respond.

@@ -75,9 +75,11 @@ std::vector<AnswerLine> FitOnScreen(std::vector<AnswerLine> answer, std::size_t 
     }
   }
   if (hidden > 0) {
-    answer.push_back(
-        {"more", Plural(hidden, "# warning or detail does", "# warnings or details do") +
-                     " not fit on the screen: add -v"});
+    // The command to paste stays the last line.
+    const bool ends_with_command = answer.back().to_type && !answer.back().label.empty();
+    answer.insert(answer.end() - (ends_with_command ? 1 : 0),
+                  {"more", Plural(hidden, "# warning or detail does", "# warnings or details do") +
+                               " not fit on the screen: add -v"});
   }
   return answer;
 }

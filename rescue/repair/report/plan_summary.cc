@@ -13,10 +13,11 @@ void AddBetterWay(const Outcome& outcome, Lines& lines) {
       std::ranges::find(outcome.ways_out, etcd::WayOut::Kind::kRepair, &etcd::WayOut::kind);
   if (repair == outcome.ways_out.end() || outcome.plan->facts.loss.none()) return;
   if (outcome.ways_out.front().kind == etcd::WayOut::Kind::kMerge) return;  // That one is offered.
-  lines.push_back({.label = "otherwise",
-                   .text = Offer("recovering this member[ (omit <--from>)] loses {}",
-                                 etcd::SummarizeLoss(*repair)),
-                   .need = AnswerLine::Need::kUseful});
+  lines.push_back(
+      {.label = "otherwise",
+       .text =
+           Offer("recovering this member[ (omit <--from>)] loses {}", etcd::SummarizeLoss(*repair)),
+       .need = repair->is_best ? AnswerLine::Need::kAlways : AnswerLine::Need::kUseful});
 }
 
 void AddChanges(const Outcome& outcome, Lines& lines) {
@@ -46,7 +47,7 @@ void AddChanges(const Outcome& outcome, Lines& lines) {
   }
   lines.push_back({"changes", std::move(text)});
   if (!outcome.ways_out.empty() && outcome.ways_out.front().kind == etcd::WayOut::Kind::kMerge)
-    lines.back().need = AnswerLine::Need::kUseful;
+    lines.back().need = AnswerLine::Need::kDetail;
 }
 
 }  // namespace
@@ -81,7 +82,7 @@ std::vector<AnswerLine> PromiseLines(const Outcome& outcome) {
   }
   const etcd::PlanFacts& facts = outcome.plan->facts;
   const bool is_plain = facts.loss.none() && facts.causes.empty() && !facts.leaves_other_data() &&
-                        !facts.has_supplied();
+                        !facts.has_supplied() && !facts.risk.has_failed_guards;
   if (outcome.applied && (outcome.was_shown || is_plain)) return lines;
   for (AnswerLine& line : FactLines(facts)) {
     if (outcome.applied) line.text = line.text.WithoutOptions();

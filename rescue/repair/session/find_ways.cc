@@ -185,6 +185,30 @@ Result<std::vector<etcd::WayOut>> FindWays(const datadir::Target& target, const 
   return etcd::RankWays(std::move(ways));
 }
 
+// The listing has verified only the checksums.
+void CorrectListing(const backup::Source& sound, BackupListing& listing) {
+  const Error damage(ErrorKind::kDataDamaged, "snapshot-damaged",
+                     fmt::format("{} was made from a corrupt database: {}", sound.base_path,
+                                 sound.damage.evidence),
+                     "use an older backup");
+  std::ranges::copy(sound.avoided, std::back_inserter(listing.notes));
+  if (!sound.damage.evidence.empty()) listing.notes.push_back(damage.message);
+  if (sound.damage.is_fatal && !listing.obstacle) listing.obstacle = damage;
+  if (!listing.survey) return;
+  for (backup::SurveyedObject& it : listing.survey->objects) {
+    const bool is_used = it.object.path == sound.base_path;
+    const bool is_damaged = is_used ? !sound.damage.evidence.empty()
+                                    : !compat::Contains(sound.store->objects, it.object.path,
+                                                        &backup::StoreObject::path);
+    if (is_damaged && !it.problem)
+      it.problem = Error(damage.kind, damage.code, "it has corrupt data");
+    if (!is_used || sound.avoided.empty()) continue;
+    listing.survey->chain->full = it.object;
+    listing.survey->chain->deltas = sound.deltas;
+    listing.newest = sound.moment;
+  }
+}
+
 }  // namespace
 
 Result<std::vector<etcd::WayOut>> FindWaysOut(const datadir::Target& target,
@@ -204,11 +228,7 @@ Result<std::vector<etcd::WayOut>> FindWaysOut(const datadir::Target& target,
   ASSIGN_OR_RETURN(source,
                    backup::OpenSource(backups.files(), backups.path(), backups.label(), content));
   auto ways = FindWays(target, old, sources);
-  std::ranges::copy(source.avoided, std::back_inserter(listing.notes));
-  if (!source.damage.evidence.empty()) {
-    listing.notes.push_back(fmt::format("{} was made from a corrupt database: {}", source.base_path,
-                                        source.damage.evidence));
-  }
+  CorrectListing(source, listing);
   return ways;
 }
 
