@@ -11,6 +11,21 @@ SuppliedRecord EncodeRecord(const Revision& revision, const WrittenRecord& writt
   return {EncodeRecordKey(record), EncodeRecordValue(record), is_exact};
 }
 
+// Returns the sub-revision of each record. The replay misses the deletion of a key that a compaction
+// has removed altogether, so the records that are `held` show where the later ones belong.
+std::vector<std::uint64_t> PlaceRecords(const ReplayedWrite& write, std::span<const HeldRecord> held) {
+  std::map<std::string_view, std::uint64_t> on_pages;
+  for (const HeldRecord& record : held) on_pages[record.key] = record.revision.sub;
+  std::vector<std::uint64_t> subs;
+  subs.reserve(write.records.size());
+  for (const WrittenRecord& record : write.records) {
+    const auto found = on_pages.find(record.key);
+    const std::uint64_t next = subs.empty() ? 0 : subs.back() + 1;
+    subs.push_back(found == on_pages.end() ? next : std::max(next, found->second));
+  }
+  return subs;
+}
+
 }  // namespace
 
 void WindowFill::SupplyMissingWrites() {
@@ -70,13 +85,16 @@ void WindowFill::Accept(const ReplayedSegment& segment) {
 
 void WindowFill::Supply(const ReplayedWrite& write) {
   std::vector<bool> is_on_pages(write.records.size());
-  if (const RevisionRecords* const held = evidence().Find(write.revision)) {
+  const RevisionRecords* const held = evidence().Find(write.revision);
+  const bool is_compacted = held != nullptr && write.revision <= sources_.pages.compacted();
+  const auto subs = PlaceRecords(write, is_compacted ? held->records : std::span<const HeldRecord>());
+  if (held != nullptr) {
     for (const HeldRecord& record : held->records) {
-      const std::uint64_t sub = record.revision.sub;
-      if (sub < write.records.size() && write.records[sub].key == record.key &&
-          write.records[sub].state.value == record.state.value &&
-          write.records[sub].state.lease == record.state.lease) {
-        is_on_pages[sub] = true;
+      const auto at = static_cast<std::size_t>(std::ranges::lower_bound(subs, record.revision.sub) - subs.begin());
+      if (at < subs.size() && subs[at] == record.revision.sub && write.records[at].key == record.key &&
+          write.records[at].state.value == record.state.value &&
+          write.records[at].state.lease == record.state.lease) {
+        is_on_pages[at] = true;
         continue;
       }
       fill_.records[record.revision] = {};
@@ -84,15 +102,15 @@ void WindowFill::Supply(const ReplayedWrite& write) {
     }
     if (!NamesKeyOf(write.write->request(), *held) && !IsWrittenElsewhere(*held)) ++fill_.conflicts;
   }
-  for (std::size_t sub = 0; sub < write.records.size(); ++sub) {
-    const WrittenRecord& record = write.records[sub];
+  for (std::size_t at = 0; at < write.records.size(); ++at) {
+ const WrittenRecord& record = write.records[at];
     history_->Add(record.key, {write.revision, record.state, record.is_exact});
-    if (is_on_pages[sub]) continue;
+    if (is_on_pages[at]) continue;
     if (!record.deletes() && !record.value) {
       fill_.doubts.push_back({record.key, write.revision, Harm::kLost});
       continue;
     }
-    const Revision revision{write.revision, sub};
+    const Revision revision{write.revision, subs[at]};
     fill_.records[revision] = EncodeRecord(revision, record, record.is_exact && !write.is_presumed);
   }
   fill_.explained.Add(write.revision, write.revision);

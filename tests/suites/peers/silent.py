@@ -11,6 +11,7 @@ import sys
 
 from bench import check, folder, versions
 from etcdlab import aging, page_faults, wal
+from etcdlab.client import b64
 from etcdlab.pipeline import Pipeline
 from etcdlab.stated_loss import StatedLoss
 from member import NAME, Member
@@ -201,6 +202,23 @@ def served_damage(bench, version):
     return "a running and a stopped member get the same diagnosis, and the repair keeps every value"
 
 
+def compacted_transaction(bench, version):
+    """No trace is left of the key that the transaction has deleted, and its last value is corrupt."""
+    scene = Scene(bench, version)
+    puts = [{"request_put": {"key": b64(key_of(number)), "value": b64(b"right")}} for number in (1, 2, 3)]
+    scene.client.txn([], [puts[0], {"request_delete_range": {"key": b64(key_of(4))}}, *puts[1:]])
+    scene.put(range(80, 85))
+    for number in (5, 99):  # It stays unknown which of these has taken a revision.
+        scene.client.call("/v3/kv/deleterange", {"key": b64(key_of(number))})
+    scene.put(range(85, 90))
+    truth = scene.stop()
+    page_faults.replace_in_record(scene.backend, key_of(3), b"right", b"rigxt")
+    scene.say(0, "apply", "--accept-loss", "--yes")
+    scene.member.start()
+    check(scene.values() == truth, "the repair has wrong keys")
+    return "the WAL corrects the value, and the transaction's other keys stay"
+
+
 def groups():
     return [versions.group("silent-" + case.__name__.replace("_", "-"), case)
-            for case in (merge, merge_after_restore, differences, served_damage)]
+            for case in (merge, merge_after_restore, differences, served_damage, compacted_transaction)]
