@@ -105,6 +105,24 @@ TEST_CASE("ACorruptMembersWalIsReplayedOnTheIntactDatabaseOfAnOlderOne") {
   CHECK(story.model.result.built->carried_entries >= 80);
 }
 
+TEST_CASE("KeysThatMayReturnNeedConsentButAreNotShownAsLost") {
+  Story story({"older", "newer-corrupt-gap"});
+  ToSituation(story);
+  story.Press("enter");
+  etcd::PlanFacts& facts = story.model.proposal->outcome.plan->facts;
+  facts.affected_keys.Add("key", etcd::Harm::kUncertain);
+  facts.affected_keys.may_be_deleted = {"key"};
+  facts.loss.unproven = true;
+  facts.counted = facts.loss;
+  const auto view = Show(story.model);
+  const std::string text = TextOf(view);
+  INFO(text);
+  REQUIRE(text.contains("May return"));
+  CHECK(text.find("Kept") < text.find("May return"));
+  CHECK_FALSE(compat::Contains(view.body, Style::kBad, &Line::style));
+  CHECK(WordToType(story) == "accept");
+}
+
 TEST_CASE("WhereTheWalDoesNotReachTheOlderDatabaseThatSuppliesTheLostRecords") {
   Story story({"older", "newer-corrupt-gap"});
   ToSituation(story);
@@ -113,7 +131,7 @@ TEST_CASE("WhereTheWalDoesNotReachTheOlderDatabaseThatSuppliesTheLostRecords") {
         "Yes: recover control-plane000001 with records from /dev/vdb");
   story.Press("enter");
   INFO(TextOf(Show(story.model)));
-  CHECK(Says(story.model, "every object: "));
+  CHECK(Says(story.model, "every object on /dev/vdc: "));
   CHECK(WordToType(story) == "rescue");
   Confirm(story);
   story.Work();

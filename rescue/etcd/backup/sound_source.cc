@@ -92,14 +92,16 @@ Result<Source> SkipDamagedSnapshot(Source source) {
 
 Result<Source> FindSoundSource(const FileView& data, const etcd::Findings& old, Source source) {
   const bool has_choice = source.store && Fulls(*source.store).size() > 1;
+  const bool is_corrupt = etcd::BackendIsLost(old);
+  // Only this shows a corrupt value that an older snapshot has intact, if the member seems sound.
+  const bool inspects = is_corrupt || (has_choice && !source.in_store && source.base.is_bare());
   std::optional<Source> best;
   for (std::size_t tried = 0; tried < kMaxSnapshotsTried; ++tried) {
     // The restore itself reports a file that is unusable and that no other can replace.
     if (has_choice) source = ReadSound(source, VerifyChecksum).value_or(source);
-    if (etcd::BackendIsLost(old))
-      source.damage = FindDamage(data, old, source).value_or(SnapshotDamage());
+    if (inspects) source.damage = FindDamage(data, old, source).value_or(SnapshotDamage());
     RETURN_IF_ERROR(source.files->WasRead());
-    if (source.damage.evidence.empty() || !has_choice) return source;
+    if (source.damage.evidence.empty() || !has_choice || !is_corrupt) return source;
     if (!best || (best->damage.is_fatal && !source.damage.is_fatal)) best = source;
     auto older = SkipDamagedSnapshot(source);
     if (!older) break;

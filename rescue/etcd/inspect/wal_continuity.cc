@@ -137,6 +137,7 @@ class HistoryComparison {
       const bool follows_writer =
           at < revisions_.size() && revisions_[at]->writer && revisions_[at]->main + 1 == next;
       const bool precedes_anchor = at == 0 || revisions_[at - 1]->is_anchor;
+      // NOLINTNEXTLINE(clang-analyzer-deadcode.DeadStores): `space` reads it by reference
       exact = follows_writer && precedes_anchor && next > compacted_ ? next - 1 : 0;
       if (at < revisions_.size() && revisions_[at]->writer == write.position) {
         // Deletions have no value that could tell histories apart.

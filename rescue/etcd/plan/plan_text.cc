@@ -448,11 +448,12 @@ std::string SummarizeLoss(const WayOut& way) {
   std::vector<std::string> parts;
   if (has_wrong) {
     parts.push_back(DescribeKeys(*way.wrong));
+    if (facts.loss.users) parts.emplace_back("changes to users, roles or authentication");
   } else if (is_restore && !facts.loss.none()) {
     parts.push_back(ListLost(facts).front().WithoutOptions());
   } else if (!facts.loss.none() && (!way.wrong || facts.loss.has_upper_bound())) {
     parts.push_back(SummarizeLoss(facts));
-  } else if (!facts.loss.none()) {
+  } else if (!facts.loss.none() && way.only_in_backups.empty()) {
     parts.emplace_back("no object that the backup has");
   }
   if (way.wrong && way.is_unbounded) {

@@ -2,6 +2,7 @@
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/generators/catch_generators.hpp>
 
+#include "rescue/common/base/proto.h"
 #include "rescue/common/edit/overlay.h"
 #include "rescue/etcd/plan/plan.h"
 #include "rescue/etcd/raftlog/continuation.h"
@@ -41,6 +42,18 @@ class ContinuedSurvivor {
              committed-- > 0, raftlog::EntryType::kConfChange);
     }
   }
+  // Puts the key "k" if it was last written at this revision.
+  void AppendUpdate(std::uint64_t guard) {
+    const auto field = [](std::uint32_t number, const std::string& value) {
+      std::string encoded;
+      ProtoWriter(encoded).add_bytes(number, value);
+      return encoded;
+    };
+    std::string comparison = "\x10\x02" + field(3, "k");  // target = MOD
+    ProtoWriter(comparison).add_uint64(6, guard);
+    const std::string request = field(6, field(1, comparison) + field(2, field(2, field(1, "k"))));
+    Append(ToBytes(AsBytes(request)), /*is_committed=*/true);
+  }
   void MoveSnapshotAheadOfDatabase() {
     auto& mark = findings.log->marks.back();
     mark.index = findings.snaps.at(0).metadata.index = findings.ConsistentIndex() + 1;
@@ -51,6 +64,7 @@ class ContinuedSurvivor {
     PlanOptions options;
     options.strategy = strategy;
     options.commit = commit;
+    options.accept_loss = accepts_loss;
     if (strategy == Strategy::kRestore) options.token = "t";
     return MakePlan(*views_.back(), findings, options).value();
   }
@@ -62,6 +76,7 @@ class ContinuedSurvivor {
   }
 
   Findings findings;
+  bool accepts_loss = false;
 
  private:
   rescue::testing::Unpacked unpacked_;
@@ -82,6 +97,40 @@ TEST_CASE("AnOutdatedDatabaseIsBumpedOnlyIfClientsMayKnowMore") {
   CHECK(plan.facts.loss.none());
   CHECK(plan.database.lists_again == needs_bump);
   CHECK((plan.database.revision_after > plan.database.revision_before) == needs_bump);
+}
+
+TEST_CASE("ADatabaseFromBeforeABumpFollowsItOrStatesAnUnknownLoss") {
+  ContinuedSurvivor survivor("3614-leader");
+  survivor.RemoveOthers(2, /*request_id=*/0);
+  const std::uint64_t bump = GENERATE(kRevisionUnit / 10, 3 * kRevisionUnit);
+  const auto newest = [&] {
+    return survivor.findings.backend->revision() + survivor.findings.tail.may_write;
+  };
+  survivor.AppendUpdate(0);
+  survivor.AppendUpdate(newest() + 50);  // A client remembers a write that the rescue has lost.
+  survivor.AppendUpdate(newest() + bump);
+  survivor.accepts_loss = bump < kRevisionUnit;
+  const Plan plan = survivor.PlanWith(Strategy::kForceNewCluster);
+  CHECK(plan.facts.HasCause(LossCause::Kind::kUnknownBump) == (bump < kRevisionUnit));
+  CHECK(plan.wal.renumbering.earlier_bump_unit == kRevisionUnit);
+  CHECK(plan.database.revision_after > bump);
+}
+
+TEST_CASE("FailedGuardsAreARiskAndNoLoss") {
+  ContinuedSurvivor survivor("3614-leader");
+  survivor.findings.history->unseen = 2;
+  const Plan plan = survivor.PlanWith(Strategy::kForceNewCluster);
+  CHECK(plan.facts.risk.has_failed_guards);
+  CHECK(plan.facts.loss.none());
+}
+
+TEST_CASE("ARebuildCuresReusedRevisionsOnlyIfOtherVotersHadTheRightOnes") {
+  ContinuedSurvivor survivor("3614-leader");
+  const bool is_alone = survivor.accepts_loss = GENERATE(false, true);
+  if (is_alone) survivor.RemoveOthers(2);
+  survivor.findings.recovery.cause = "a stale page";
+  survivor.findings.recovery.loss.has_reused_revisions = true;
+  CHECK(survivor.PlanWith(Strategy::kRebuild).facts.loss.has_upper_bound() == !is_alone);
 }
 
 TEST_CASE("AnUncommittedRemovalIsARiskOnlyIfTheOthersHadAQuorum") {

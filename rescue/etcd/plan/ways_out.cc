@@ -63,7 +63,9 @@ void WeighKey(std::span<WeighedResult> results) {
   const WeighedResult& holder = *std::ranges::max_element(results, {}, &WeighedResult::modified);
   const KeyVersion& newest = *holder.state;
   const bool was_deleted = std::ranges::any_of(results, [&](const WeighedResult& it) {
-    const bool knows_more = it.end > holder.end || !holder.way.facts.gaps.empty();
+    // A backup may have a deletion that was in the member's corrupt pages.
+    const bool knows_more = it.end > holder.end || (it.way.kind == WayOut::Kind::kRestore &&
+                                                    !holder.way.facts.gaps.empty());
     return it.state == nullptr && knows_more && it.HasDeleted(newest);
   });
   const bool exists = newest.is_live() && !was_deleted;
@@ -99,6 +101,7 @@ bool AreComplete(std::span<const WeighedResult> results) {
 }
 
 void WeighResults(std::span<WayOut> ways) {
+  if (std::ranges::count_if(ways, [](const WayOut& it) { return it.keys != nullptr; }) < 2) return;
   std::vector<WeighedResult> results;
   for (WayOut& way : ways) {
     if (way.keys) results.emplace_back(way);
@@ -149,7 +152,15 @@ std::vector<WayOut> RankWays(std::vector<WayOut> ways) {
     if (way.kind != WayOut::Kind::kRestore) way.only_in_backups = only_in_backups;
   }
   WeighResults(ways);
-  for (WayOut& way : ways) way.keys.reset();
+  for (WayOut& way : ways) {
+    way.keys.reset();
+    // The backups were compared with the repair alone. A merge may have what that lacks.
+    if (way.kind != WayOut::Kind::kMerge || !way.wrong || way.wrong->count > 0) continue;
+    for (const WayOut& other : ways) {
+      if (other.kind == WayOut::Kind::kRestore && other.wrong)
+        way.only_in_backups.erase(other.source);
+    }
+  }
   std::ranges::stable_sort(ways, {}, RankOfWay);
 
   const auto is_rival = [&](const WayOut& way) {

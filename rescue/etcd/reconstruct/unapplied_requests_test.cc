@@ -114,7 +114,7 @@ TEST_CASE("FailedGuardsAreNoDamageAndChangeNoKey") {
   }
   if (writes_later) member.PutMany("later/");
   if (is_compacted) member.Compact();
-  CHECK(member.StopAndCheck() == "");
+  CHECK(member.StopAndCheck().empty());
   const Reconstruction result = member.Repair();
   CHECK_FALSE(result.changes_keys);
   CHECK_FALSE(result.loss.has_gaps);
@@ -126,7 +126,7 @@ TEST_CASE("AWalWithOnlyFailedGuardsIsNotForeign") {
   member.PutMany("key/");
   member.PurgeWal();
   for (std::uint64_t guard = 3; guard < 30; ++guard) member.LogUpdate("key/0", guard, "other");
-  CHECK(member.StopAndCheck() == "");
+  CHECK(member.StopAndCheck().empty());
   CHECK_FALSE(member.Repair().changes_keys);
 }
 
@@ -139,7 +139,7 @@ TEST_CASE("ASkippedWriteIsAnUnknownLossOnlyIfItsRevisionWasReused") {
   const std::string next_key = GENERATE("", "key/19", "other");
   CAPTURE(next_key);
   if (!next_key.empty()) member.Put(next_key, "written");
-  CHECK(member.StopAndCheck() != "");
+  CHECK_FALSE(member.StopAndCheck().empty());
   CHECK(member.ReportsReuse() == !next_key.empty());
 }
 

@@ -13,7 +13,8 @@ SuppliedRecord EncodeRecord(const Revision& revision, const WrittenRecord& writt
 
 // Returns the sub-revision of each record. The replay misses the deletion of a key that a compaction
 // has removed altogether, so the records that are `held` show where the later ones belong.
-std::vector<std::uint64_t> PlaceRecords(const ReplayedWrite& write, std::span<const HeldRecord> held) {
+std::vector<std::uint64_t> PlaceRecords(const ReplayedWrite& write,
+                                        std::span<const HeldRecord> held) {
   std::map<std::string_view, std::uint64_t> on_pages;
   for (const HeldRecord& record : held) on_pages[record.key] = record.revision.sub;
   std::vector<std::uint64_t> subs;
@@ -87,11 +88,14 @@ void WindowFill::Supply(const ReplayedWrite& write) {
   std::vector<bool> is_on_pages(write.records.size());
   const RevisionRecords* const held = evidence().Find(write.revision);
   const bool is_compacted = held != nullptr && write.revision <= sources_.pages.compacted();
-  const auto subs = PlaceRecords(write, is_compacted ? held->records : std::span<const HeldRecord>());
+  const auto subs =
+      PlaceRecords(write, is_compacted ? held->records : std::span<const HeldRecord>());
   if (held != nullptr) {
     for (const HeldRecord& record : held->records) {
-      const auto at = static_cast<std::size_t>(std::ranges::lower_bound(subs, record.revision.sub) - subs.begin());
-      if (at < subs.size() && subs[at] == record.revision.sub && write.records[at].key == record.key &&
+      const auto at = static_cast<std::size_t>(std::ranges::lower_bound(subs, record.revision.sub) -
+                                               subs.begin());
+      if (at < subs.size() && subs[at] == record.revision.sub &&
+          write.records[at].key == record.key &&
           write.records[at].state.value == record.state.value &&
           write.records[at].state.lease == record.state.lease) {
         is_on_pages[at] = true;
@@ -103,7 +107,7 @@ void WindowFill::Supply(const ReplayedWrite& write) {
     if (!NamesKeyOf(write.write->request(), *held) && !IsWrittenElsewhere(*held)) ++fill_.conflicts;
   }
   for (std::size_t at = 0; at < write.records.size(); ++at) {
- const WrittenRecord& record = write.records[at];
+    const WrittenRecord& record = write.records[at];
     history_->Add(record.key, {write.revision, record.state, record.is_exact});
     if (is_on_pages[at]) continue;
     if (!record.deletes() && !record.value) {

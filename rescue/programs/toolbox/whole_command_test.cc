@@ -117,7 +117,7 @@ TEST_CASE("APlanThatNeedsConsentReadsAsAPlan") {
   CHECK(planned.output.contains("can be recovered as a single-member cluster"));
   CHECK(planned.output.contains("\nchanges "));
   CHECK_FALSE(said.contains("error:"));
-  CHECK(said.contains("acknowledged writes are lost"));
+  CHECK(said.contains("acknowledged writes are missing"));
   CHECK(said.find("acknowledged writes") == said.rfind("acknowledged writes"));
   std::vector<std::string> command = LastCommandOf(planned);
   CHECK(command.front() == "apply");

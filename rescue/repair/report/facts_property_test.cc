@@ -106,7 +106,7 @@ TEST_CASE("NoCombinationOfFactsContradictsItself") {
   std::mt19937 random(Catch::getSeed());
   for (const DrawnFacts& drawn : AllCombinationsOfFacts()) {
     const Outcome outcome = OutcomeWith(drawn, random);
-    const auto screen = FitOnScreen(Answer(Command::kPlan, outcome), /*reserved=*/4);
+    const auto screen = FitOnScreen(report::Answer(Command::kPlan, outcome), /*reserved=*/4);
     const auto details = Details(outcome);
     const auto document = etcd::ToJson(*outcome.plan);
     std::string text =
@@ -146,7 +146,7 @@ TEST_CASE("ALongPlanDropsNotesFirstAndKeepsLastingWarnings") {
   plan.AddLastingWarning("a lasting one");
   NextCommands next;
   next.apply = "etcd-rescue apply";
-  const auto rows = ToText(FitOnScreen(Answer(Command::kPlan, outcome, next), 0));
+  const auto rows = ToText(FitOnScreen(report::Answer(Command::kPlan, outcome, next), 0));
   REQUIRE(rows.size() == 23);
   CHECK(rows[5] == "warning   number 0");
   CHECK(rows[20] == "          a lasting one");

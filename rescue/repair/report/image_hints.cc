@@ -72,6 +72,7 @@ constexpr ImageHint kImageHints[] = {
     {"rollback-failed restore-failed unfinished-journal", kReplace,
      "reboot this VM, and undo the interrupted rescue in the wizard. If that fails too, do the "
      "same on a copy of the disk"},
+    {"already-repaired", kReplace, "undo the last rescue in the wizard, and then try again"},
     {"no-space", kReplace, kMakeRoomByHand},
     {"lvm lvm-incomplete raid-half", kReplace,
      "attach all disks of the volume group or of the array"},

@@ -58,6 +58,7 @@ std::vector<std::string> Format(const TextLines& lines, const Medium& medium) {
 
 std::vector<AnswerLine> FitOnScreen(std::vector<AnswerLine> answer, std::size_t reserved) {
   constexpr std::size_t kScreenRows = 23;  // The shell's prompt takes the last one.
+  std::vector<AnswerLine> whole = answer;
   std::size_t hidden = 0;
   const auto fits = [&] {
     std::size_t rows = reserved + (hidden > 0 ? 1 : 0);
@@ -74,6 +75,7 @@ std::vector<AnswerLine> FitOnScreen(std::vector<AnswerLine> answer, std::size_t 
       ++hidden;
     }
   }
+  if (!fits()) return whole;
   if (hidden > 0) {
     // The command to paste stays the last line.
     const bool ends_with_command = answer.back().to_type && !answer.back().label.empty();

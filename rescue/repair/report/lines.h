@@ -49,7 +49,8 @@ struct Medium {
 std::vector<std::string> Format(const TextLines& lines, const Medium& medium = {});
 
 // Leaves out lines until the answer fits on a screen of 80x24 with `reserved` further rows: first
-// details and then useful lines, each from the end. One line then says how many -v would add.
+// details and then useful lines, each from the end. One line then says how many -v would add. An
+// answer that cannot fit anyway stays whole.
 std::vector<AnswerLine> FitOnScreen(std::vector<AnswerLine> answer, std::size_t reserved);
 
 // The layout of an answer.

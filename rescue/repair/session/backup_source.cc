@@ -170,9 +170,7 @@ Result<etcd::Findings> InspectWithBackup(const FileView& data, etcd::InspectOpti
 
 Status RefuseMergeAfterRepair(const datadir::Target& target, const report::Inspected& member) {
   const etcd::Recovery& recovery = member.findings->recovery;
-  if (!recovery.supplement || !recovery.cause.empty() ||
-      report::NewestToUndo(member.journals) == nullptr)
-    return {};
+  if (!recovery.supplement || report::NewestToUndo(member.journals) == nullptr) return {};
   ASSIGN_OR_RETURN(const auto last,
                    report::ReadKeptReport(*target.journal.files, target.journal.directory));
   if (!last || !report::HasLostWithout(*last, recovery.supplement->from)) return {};

@@ -68,9 +68,12 @@ class WayFinder {
     way.is_superseded = is_older && !restore.carries_log;
     way.later_requests = etcd::Excess(plan.state.highest_revision, plan.state.revision);
     const bool differs = way.parting && way.parting->has_only_wrong_values;
+    // A fork can hide that. For a whole store, the search would take too long on that suspicion.
+    const bool may_differ =
+        differs || (!source.store && way.is_related() && way.parting && way.parting->differs);
     // A restore reports a backup that cannot be read, and does not depend on the merge.
     const bool cures_all = !way.loses_own_writes() && !old_.recovery.cause.empty();
-    const std::uint64_t conflicts = cures_all ? 0 : AddMerge(source, differs).value_or(0);
+    const std::uint64_t conflicts = cures_all ? 0 : AddMerge(source, may_differ).value_or(0);
     way.is_other_history = !restore.carries_log && (restore.is_other_past || !way.is_related() ||
                                                     (conflicts > 1 && !differs));
     if (repair_ && !cures_all && !way.is_other_history &&
@@ -118,9 +121,9 @@ class WayFinder {
   // contradict the member's.
   Result<std::uint64_t> AddMerge(const backup::Source& source, bool differs) {
     const etcd::DatabaseLoss& alone = old_.recovery.loss;
-    // If the newest snapshot has copied a torn value, only an older one differs.
-    const bool is_suspect =
-        old_.check && (differs || (source.store && !old_.check->odd_overflows.empty()));
+    // A value may be corrupt in a member that seems intact, and in its newest snapshot too.
+    const bool is_suspect = old_.check && (differs || !source.damage.keys.empty() ||
+                                           !old_.check->odd_overflows.empty());
     if ((alone.none() && !is_suspect) || source.options.to_revision) return 0;
     ASSIGN_OR_RETURN(
         const etcd::Findings merged,
@@ -129,13 +132,17 @@ class WayFinder {
     const auto& use = merged.recovery.supplement;
     const etcd::DatabaseLoss& rest = merged.recovery.loss;
     if (!use) return 0;
-    const bool helps =
-        !use->taken.empty() || (alone.has_gaps && !rest.has_gaps) || (!alone.none() && rest.none());
+    const auto keys = use->proven_until > 0 && !merged.amends.empty() && WeighRepair()
+                          ? etcd::ReadKeys(*target_.data, merged)
+                          : nullptr;
+    // The backup can also help by placing the WAL's writes, without supplying a record.
+    const bool helps = !use->taken.empty() || (alone.has_gaps && !rest.has_gaps) ||
+                       (!alone.none() && rest.none()) ||
+                       (keys && keys->CountLiveKeys() != repair_->keys->CountLiveKeys());
     if (!helps) return use->conflicts;
     ASSIGN_OR_RETURN(auto way, PlanRepair(merged));
     if (way && way->facts.supplied) {
-      ways_.push_back({kMerge, source.label, std::move(way->facts),
-                       WeighRepair() ? etcd::ReadKeys(*target_.data, merged) : nullptr});
+      ways_.push_back({kMerge, source.label, std::move(way->facts), keys});
     }
     return use->conflicts;
   }
@@ -172,7 +179,7 @@ Result<std::vector<etcd::WayOut>> FindWays(const datadir::Target& target, const 
                                  (usable == 0 || finder.is_lossy());
          ++next) {
       ASSIGN_OR_RETURN(*next, backup::FindSoundSource(*target.data, *old, *next));
-      next->moment.keys = backup::ReadKeys(*next);
+      if (old->backend) next->moment.keys = backup::ReadKeys(*next);
       const Status added = finder.AddBackup(*next, has_latest && usable > 0);
       if (!added && IsReadError(added.error())) return Fail(added.error());
       if (added && !next->damage.is_fatal) ++usable;

@@ -176,7 +176,7 @@ Result<std::string> FromItself::Plan(const Context& context, Place& place, Plann
   const etcd::Findings& findings = *result.findings;
   std::optional<etcd::Plan> finish;
   RETURN_IF_ERROR(datadir::RefuseUnfinished(target, &finish));
-  RETURN_IF_ERROR(RefuseMergeAfterRepair(target, result));
+  if (!finish) RETURN_IF_ERROR(RefuseMergeAfterRepair(target, result));
   options_ = CompleteOptions(context, target, findings);
   ASSIGN_OR_RETURN(moved_, FollowAddress(target, findings, options_));
   auto& advice = result.advice;

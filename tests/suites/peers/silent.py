@@ -10,7 +10,7 @@ import subprocess
 import sys
 
 from bench import check, folder, versions
-from etcdlab import aging, page_faults, wal
+from etcdlab import aging, bolt, page_faults, wal
 from etcdlab.client import b64
 from etcdlab.pipeline import Pipeline
 from etcdlab.stated_loss import StatedLoss
@@ -207,13 +207,12 @@ def compacted_transaction(bench, version):
     scene = Scene(bench, version)
     puts = [{"request_put": {"key": b64(key_of(number)), "value": b64(b"right")}} for number in (1, 2, 3)]
     scene.client.txn([], [puts[0], {"request_delete_range": {"key": b64(key_of(4))}}, *puts[1:]])
-    scene.put(range(80, 85))
-    for number in (5, 99):  # It stays unknown which of these has taken a revision.
-        scene.client.call("/v3/kv/deleterange", {"key": b64(key_of(number))})
-    scene.put(range(85, 90))
+    scene.put(range(80, 90))
     truth = scene.stop()
+    records = set(bolt.Backend(scene.backend).bucket("key"))
     page_faults.replace_in_record(scene.backend, key_of(3), b"right", b"rigxt")
     scene.say(0, "apply", "--accept-loss", "--yes")
+    check(records <= set(bolt.Backend(scene.backend).bucket("key")), "a record was dropped or renumbered")
     scene.member.start()
     check(scene.values() == truth, "the repair has wrong keys")
     return "the WAL corrects the value, and the transaction's other keys stay"
