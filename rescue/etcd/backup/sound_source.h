@@ -1,5 +1,5 @@
-// A backup is a copy that may be damaged too: etcd runs on after silent damage, and the next snapshot
-// copies it, with a correct checksum.
+// A backup is a copy that may be damaged too: etcd runs on after silent damage, and the next
+// snapshot copies it, with a correct checksum.
 #pragma once
 
 #include "rescue/etcd/backup/restore_source.h"

@@ -202,10 +202,12 @@ class HistoryComparison {
   // Any client can send wrong guards, so they only confirm another sign of a different history.
   bool HasOtherEvidence() const {
     if (tally_.missing > 0 && !IsExplainedByForcedChange()) return true;
-    if (applied_ > log_.last_index() || !log_.CanReplayAfter(applied_)) return true;
+    const bool is_apart = applied_ > log_.last_index() || !log_.CanReplayAfter(applied_);
+    if (is_apart && tally_.found == 0) return true;
     const auto members = ReadSmallBuckets(backend_).members;
     if (!compat::Contains(members, log_.metadata.node_id, &raftlog::Member::id)) return true;
-    if (log_.Find(1) == nullptr || BeganWithARestore(log_) || LastEntryBeforeRescue(log_) != 0) {
+    if (is_apart || log_.Find(1) == nullptr || BeganWithARestore(log_) ||
+        LastEntryBeforeRescue(log_) != 0) {
       return false;
     }
     // In a cluster that began empty, every revision took a request.

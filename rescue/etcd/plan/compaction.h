@@ -16,8 +16,8 @@ namespace rescue::etcd {
 
 inline constexpr std::string_view kBeforeCompaction = "before-compact";  // in member/
 
-// The first step of a strategy with `compact` or `clear_alarms`: sets WalChange::replaced_entries, and for
-// the former DatabaseChange::compaction. Without either option it returns an empty tail.
+// The first step of a strategy with `compact` or `clear_alarms`: sets WalChange::replaced_entries,
+// and for the former DatabaseChange::compaction. Without either option it returns an empty tail.
 Result<CompactionTail> BeginCompaction(const FileView& data, const Findings& findings,
                                        const PlanOptions& options, std::uint64_t through,
                                        Plan& plan);
@@ -32,8 +32,8 @@ struct DatabaseEdits {
   std::string new_directory;
 };
 // Without `compact`, returns the pages and the meta page of `commit`. With it, reads every record,
-// completes DatabaseChange::compaction, and sets the plan's builder and stand-ins. The edits are empty if a
-// compaction would change nothing.
+// completes DatabaseChange::compaction, and sets the plan's builder and stand-ins. The edits are
+// empty if a compaction would change nothing.
 Result<DatabaseEdits> PlanDatabase(const FileView& data, const Findings& findings,
                                    const PlanOptions& options, const bolt::CommitPlan& commit,
                                    Plan& plan);

@@ -9,8 +9,8 @@
 namespace rescue::etcd {
 
 struct WalContinuation {
-  // etcd may be started between the write to the database and the last write to the WAL. This append
-  // comes before both, and makes that harmless:
+  // etcd may be started between the write to the database and the last write to the WAL. This
+  // append comes before both, and makes that harmless:
   //  - With a bump, nothing newer than the database counts as committed. etcd would apply such
   //    entries, and compare revisions that were bumped since.
   //  - With a compaction or a cleared alarm, entries are replaced that would have another result on

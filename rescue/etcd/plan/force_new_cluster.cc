@@ -3,10 +3,11 @@
 //
 // The algorithm:
 //
-//   (a) Treat the whole WAL as committed. etcd's own --force-new-cluster drops the entries above the
-//       commit index on disk. That index is written without fsync, so after a crash those entries
-//       may have been acknowledged. Raft allows keeping them if the other members never return. Of
-//       20 killed survivors of five versions, etcd's flag lost writes on 6, and this on none.
+//   (a) Treat the whole WAL as committed. etcd's own --force-new-cluster drops the entries above
+//       the commit index on disk. That index is written without fsync, so after a crash those
+//       entries may have been acknowledged. Raft allows keeping them if the other members never
+//       return. Of 20 killed survivors of five versions, etcd's flag lost writes on 6, and this on
+//       none.
 //   (b) Replay the membership up to the end of the WAL, to learn which members etcd would wait for.
 //   (c) Change the database in one transaction: bump the revision if clients may have seen newer
 //       data, clear alarms on request, and correct its member list. MakePlan has put the repair of
@@ -188,9 +189,9 @@ Result<bolt::TransactionRequest> ChangeBackend(const FileView& data, const Findi
   return request;
 }
 
-// etcd 3.4 and 3.5 trust the member list in the v2 store, and 3.6 the one in the database. If the two
-// differ, an upgrade brings back removed members or demotes a voter. A configuration change cannot
-// correct that, because etcd checks it against the v2 store.
+// etcd 3.4 and 3.5 trust the member list in the v2 store, and 3.6 the one in the database. If the
+// two differ, an upgrade brings back removed members or demotes a voter. A configuration change
+// cannot correct that, because etcd checks it against the v2 store.
 void AddMembershipFix(const BootState& state, const Plan& plan, bolt::TransactionRequest& request,
                       std::vector<Prose>& warnings) {
   if (state.rule != BootRule::kStoreV2) return;

@@ -134,7 +134,8 @@ struct ClusterChange {
   bool promotes_survivor = false;        // It was a learner.
   bool ends_downgrade = false;           // which only the leader had yet to declare finished
   std::vector<raftlog::Member> removed;  // by ascending ID
-  // Also removed: members that are listed but are in no Raft configuration, as after a bare restore.
+  // Also removed: members that are listed but are in no Raft configuration, as after a bare
+  // restore.
   std::vector<raftlog::Member> strays;
 };
 

@@ -461,6 +461,8 @@ std::string SummarizeLoss(const WayOut& way) {
   } else if (has_wrong && facts.counted && facts.affected_keys.CountCertain() > way.wrong->count) {
     parts.emplace_back("keys that are intact in neither copy");
   }
+  if (facts.may_return_keys() && (has_wrong || !facts.only_returns_keys()))
+    parts.emplace_back("possibly some deletions");
   for (const auto& [backup, part] : way.only_in_backups) {
     if (!has_wrong) parts.push_back(DescribeLoss(part, "this member", {backup}));
   }

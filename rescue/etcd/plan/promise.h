@@ -6,7 +6,8 @@
 //  - The choice of records in a repair or a merge, whose promise is read through its own edits.
 //  - The reading of a backup: the builder of a restore completes the promise with what it has read.
 //  - The keys, if a plan only appends to an intact database, even if a bump rewrites WAL entries.
-//  - The values of writes in the WAL that follow an alarm or an earlier bump. They are only counted.
+//  - The values of writes in the WAL that follow an alarm or an earlier bump. They are only
+//    counted.
 //  - Leases, create revisions, and whether the stated loss (facts.h) is true.
 //  - A rehearsal, and a plan that only finishes an interrupted change.
 #pragma once

@@ -250,7 +250,8 @@ Result<Plan> PlanRebuild(const FileView& data, const Findings& findings, const P
   // The backend is made from this very log.
   if (unapplied.history) unapplied.history->answer = Continuity::kContinues;
   unapplied.newer_past = findings.has_skipped ? "" : findings.newer_past;
-  // A rebuild gives the revisions of healthy members. Without any, clients have seen the reused ones.
+  // A rebuild gives the revisions of healthy members. Without any, clients have seen the reused
+  // ones.
   if (findings.recovery.loss.has_reused_revisions && !OthersMayHaveContinued(unapplied)) {
     unapplied.recovery.loss.doubts = {
         "etcd has reused revisions, so conditional writes may have other outcomes in the rebuild"};

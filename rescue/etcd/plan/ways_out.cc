@@ -127,7 +127,7 @@ bool WayOut::lacks_saved_writes() const {
 
 bool WayOut::gives_up_objects() const {
   if (kind != Kind::kRestore || replays_wal()) return false;
-  return is_superseded ||
+  return is_superseded || facts.HasCause(LossCause::Kind::kUncompared) ||
          (!wrong && parting && IsProvenAhead(*parting) && parting->first.matters());
 }
 

@@ -1,8 +1,8 @@
 // The ways to get one member's data back, in one order for every interface. Pure.
 //
 // Ways of one history are weighed by their results: the newest write of a key in any of them counts
-// as right, and each result that differs has that key wrong. What no copy has is lost by all of them
-// alike. So either this count bounds the loss of every way, or no way has a bound in objects.
+// as right, and each result that differs has that key wrong. What no copy has is lost by all of
+// them alike. So either this count bounds the loss of every way, or no way has a bound in objects.
 #pragma once
 
 #include "rescue/etcd/plan/facts.h"

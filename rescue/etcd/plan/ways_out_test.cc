@@ -10,7 +10,8 @@ namespace {
 
 using RevisionRanges = std::vector<std::pair<std::uint64_t, std::uint64_t>>;
 
-// Each revision has created one Secret. The result is compacted at `end`, and lacks those of `absent`.
+// Each revision has created one Secret. The result is compacted at `end`, and lacks those of
+// `absent`.
 WayOut WayWithSecrets(WayOut::Kind kind, std::uint64_t end, const RevisionRanges& absent) {
   KeyIndexBuilder builder;
   for (std::uint64_t revision = 2; revision <= end; ++revision) {

@@ -11,8 +11,9 @@ SuppliedRecord EncodeRecord(const Revision& revision, const WrittenRecord& writt
   return {EncodeRecordKey(record), EncodeRecordValue(record), is_exact};
 }
 
-// Returns the sub-revision of each record. The replay misses the deletion of a key that a compaction
-// has removed altogether, so the records that are `held` show where the later ones belong.
+// Returns the sub-revision of each record. The replay misses the deletion of a key that a
+// compaction has removed altogether, so the records that are `held` show where the later ones
+// belong.
 std::vector<std::uint64_t> PlaceRecords(const ReplayedWrite& write,
                                         std::span<const HeldRecord> held) {
   std::map<std::string_view, std::uint64_t> on_pages;

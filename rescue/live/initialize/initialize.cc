@@ -122,7 +122,12 @@ Result<std::optional<etcd::WayOut>> ChooseRepair(const Request& request, const V
   const bool keeps_enough =
       !best->lacks_saved_writes() || (!best->facts.loss.has_gaps() && validated.verdict.survivor &&
                                       !MayBeBehindBackup(validated.verdict));
-  if (best->loses_own_writes() && !keeps_enough) return std::nullopt;
+  // A backup that cannot be read now may have what the repair loses.
+  const auto& survey = store.listing.survey;
+  const bool may_be_saved = store.listing.obstacle && survey && survey->chain &&
+                            validated.verdict.survivor &&
+                            validated.verdict.survivor->backend < survey->chain->newest;
+  if (best->loses_own_writes() && (!keeps_enough || may_be_saved)) return std::nullopt;
   return best;
 }
 

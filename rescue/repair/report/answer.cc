@@ -184,12 +184,11 @@ void OfferMerge(const etcd::WayOut& way, const std::string& apply, Lines& lines)
       {way.is_best ? "better" : "or",
        Offer("repair this member, and take only what it lacks from {}[ (<--merge>)]", way.source),
        false, AnswerLine::Weight::kStrong});
-  const etcd::PlanText text = etcd::DescribeFacts(way.facts);
-  List(lines, "kept", text.kept);
-  if (way.facts.loses_data() || !way.only_in_backups.empty()) {
-    lines.push_back({"lost", etcd::SummarizeLoss(way)});
-  }
-  List(lines, "may return", text.may_return);
+  for (const Prose& kept : etcd::DescribeFacts(way.facts).kept)
+    lines.push_back({.label = "kept", .text = kept, .need = AnswerLine::Need::kUseful});
+  // Its own plan names the keys that may return, before it asks for consent.
+  if (way.loses_own_writes() || !way.only_in_backups.empty())
+    lines.push_back({"it loses", etcd::SummarizeLoss(way)});
   if (!apply.empty()) lines.push_back({way.is_best ? "next" : "repair", apply + " --merge", true});
 }
 
@@ -200,7 +199,9 @@ void SayWarnings(const Outcome& outcome, const std::vector<Prose>& warnings, Lin
     if (compat::Contains(outcome.lasting_warnings, line.text) ||
         compat::Contains(outcome.plan->lasting_warnings, line.text))
       continue;
-    line.need = compat::Contains(outcome.plan->notes, line.text) ? kDetail : kUseful;
+    const bool is_for_worse_way = FindBetterMerge(outcome) != nullptr;
+    line.need =
+        is_for_worse_way || compat::Contains(outcome.plan->notes, line.text) ? kDetail : kUseful;
   }
 }
 

@@ -75,6 +75,7 @@ std::vector<AnswerLine> FitOnScreen(std::vector<AnswerLine> answer, std::size_t 
       ++hidden;
     }
   }
+  reserved = 0;
   if (!fits()) return whole;
   if (hidden > 0) {
     // The command to paste stays the last line.

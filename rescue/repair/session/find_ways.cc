@@ -51,10 +51,11 @@ class WayFinder {
     etcd::NodeEtcd node = old_.node;
     node.name = "default";
     node.peer_urls = {"http://localhost:2380"};
-    ASSIGN_OR_RETURN(
-        const auto restore,
-        backup::PlanRestoreFrom(*target_.data, &old_, source, options, /*recommend=*/false, node));
-    return AddRestore(source, restore, is_older);
+    const auto restore =
+        backup::PlanRestoreFrom(*target_.data, &old_, source, options, /*recommend=*/false, node);
+    if (restore) return AddRestore(source, *restore, is_older);
+    ways_.emplace_back(UncomparedRestore(source)).is_superseded = is_older;
+    return Fail(restore.error());
   }
 
   Status AddRestore(const backup::Source& source, const backup::RestorePlan& restore,
@@ -132,9 +133,10 @@ class WayFinder {
     const auto& use = merged.recovery.supplement;
     const etcd::DatabaseLoss& rest = merged.recovery.loss;
     if (!use) return 0;
-    const auto keys = use->proven_until > 0 && !merged.amends.empty() && WeighRepair()
-                          ? etcd::ReadKeys(*target_.data, merged)
-                          : nullptr;
+    const auto keys =
+        use->proven_until > 0 && (!merged.amends.empty() || !alone.none()) && WeighRepair()
+            ? etcd::ReadKeys(*target_.data, merged)
+            : nullptr;
     // The backup can also help by placing the WAL's writes, without supplying a record.
     const bool helps = !use->taken.empty() || (alone.has_gaps && !rest.has_gaps) ||
                        (!alone.none() && rest.none()) ||
@@ -149,7 +151,8 @@ class WayFinder {
 
   Status ReadRestoredKeys(const backup::Source& source, const backup::RestorePlan& restore,
                           etcd::WayOut& way) const {
-    way.has_later_writes = restore.carries_log && way.facts.loss.entries == 0;
+    way.has_later_writes =
+        restore.carries_log && way.facts.loss.entries == 0 && !way.facts.loss.unknown;
     if (!restore.carries_log || way.has_later_writes) {
       way.keys = source.moment.keys;
       return {};
@@ -182,7 +185,7 @@ Result<std::vector<etcd::WayOut>> FindWays(const datadir::Target& target, const 
       if (old->backend) next->moment.keys = backup::ReadKeys(*next);
       const Status added = finder.AddBackup(*next, has_latest && usable > 0);
       if (!added && IsReadError(added.error())) return Fail(added.error());
-      if (added && !next->damage.is_fatal) ++usable;
+      if (!next->damage.is_fatal) ++usable;
     }
     ways = std::move(finder).Finish();
   }

@@ -1,4 +1,5 @@
-// Plans the repair of a member and the restore of its backups, for etcd::RankWays. Nothing is written.
+// Plans the repair of a member and the restore of its backups, for etcd::RankWays. Nothing is
+// written.
 #pragma once
 
 #include "rescue/etcd/backup/restore_builder.h"
