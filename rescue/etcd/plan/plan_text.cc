@@ -464,7 +464,14 @@ std::string SummarizeLoss(const WayOut& way) {
   if (facts.may_return_keys() && (has_wrong || !facts.only_returns_keys()))
     parts.emplace_back("possibly some deletions");
   for (const auto& [backup, part] : way.only_in_backups) {
-    if (!has_wrong) parts.push_back(DescribeLoss(part, "this member", {backup}));
+    if (has_wrong) break;
+    // A merge is offered below the plan of a restore, where there is little room.
+    const bool is_brief = way.kind == WayOut::Kind::kMerge && part.keys && part.keys->any();
+    const std::uint64_t count =
+        is_brief ? part.keys->missing.count + part.keys->changed.count + part.keys->revived.count
+                 : 0;
+    parts.push_back(is_brief ? "the backup's own changes to " + Plural(count, "# key", "# keys")
+                             : DescribeLoss(part, "this member", {backup}));
   }
   return parts.empty() ? "nothing" : fmt::format("{}", fmt::join(parts, "; and "));
 }

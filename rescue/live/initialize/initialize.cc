@@ -1,6 +1,7 @@
 #include "rescue/live/initialize/initialize.h"
 
 #include "rescue/advice/causes/names.h"
+#include "rescue/etcd/compare/read_keys.h"
 #include "rescue/live/initialize/validate.h"
 #include "rescue/repair/datadir/node_etcd.h"
 #include "rescue/repair/session/find_ways.h"
@@ -41,6 +42,18 @@ Result<StoreEnd> FindStoreEnd(const Request& request, const InitializeRequest& w
   return StoreEnd{*std::move(listing), {}};
 }
 
+// Where a backup cannot be read now, only its name shows that it has writes which the member lacks.
+bool IsBehindUnreadBackup(const FileView& data, const etcd::Findings& member,
+                          const session::BackupListing& listing,
+                          std::span<const etcd::WayOut> ways) {
+  const auto was_compared = [](const etcd::WayOut& way) {
+    return way.parting && way.parting->second.keys;
+  };
+  if (std::ranges::any_of(ways, was_compared)) return false;
+  const auto keys = etcd::ReadKeysAndHash(data, member, {.through = member.LastIndex()}).keys;
+  return keys && keys->revision < listing.newest.revision;
+}
+
 // Returns the repair if it ranks above the restore. Checks every page of the member, whichever
 // validation was asked for.
 Result<std::optional<etcd::WayOut>> FindBetterRepair(Request request, const StoreEnd& store,
@@ -58,6 +71,7 @@ Result<std::optional<etcd::WayOut>> FindBetterRepair(Request request, const Stor
       ASSIGN_OR_RETURN(const auto backups, OpenBackups::Open(options, request.live));
       session::BackupListing listing = store.listing;
       ASSIGN_OR_RETURN(ways, session::FindWaysOut(target, &member, backups, listing));
+      if (IsBehindUnreadBackup(*target.data, member, store.listing, ways)) ways.clear();
     }
     return std::string("the member was compared with the backup");
   };
@@ -122,12 +136,7 @@ Result<std::optional<etcd::WayOut>> ChooseRepair(const Request& request, const V
   const bool keeps_enough =
       !best->lacks_saved_writes() || (!best->facts.loss.has_gaps() && validated.verdict.survivor &&
                                       !MayBeBehindBackup(validated.verdict));
-  // A backup that cannot be read now may have what the repair loses.
-  const auto& survey = store.listing.survey;
-  const bool may_be_saved = store.listing.obstacle && survey && survey->chain &&
-                            validated.verdict.survivor &&
-                            validated.verdict.survivor->backend < survey->chain->newest;
-  if (best->loses_own_writes() && (!keeps_enough || may_be_saved)) return std::nullopt;
+  if (best->loses_own_writes() && !keeps_enough) return std::nullopt;
   return best;
 }
 
