@@ -103,12 +103,12 @@ bool IsBeyondRepair(const Examined& examined) {
   return kind == ErrorKind::kDataDamaged || kind == ErrorKind::kUsage;
 }
 
-session::Request RequestToRestore(const Examined& examined, std::string from,
+session::Request RequestToRestore(const Examined& examined, session::Source source,
                                   const RequestFor& request_for) {
   session::Request request = request_for(examined.place);
   request.command = session::Command::kPlan;
   session::ChangeRequest& change = request.change;
-  change.backup.from = std::move(from);
+  change.source = std::move(source);
   change.recommend = true;
   change.options.strategy = etcd::Strategy::kRestore;
   change.options.accept_loss = true;  // The Confirm screen states it, and asks for its acceptance.
@@ -119,7 +119,8 @@ session::Request RequestToRestore(const Examined& examined, std::string from,
 // Returns nothing if the WAL of `newer` turns out not to continue the database of `base`.
 std::optional<Proposal> PlanOnBase(const Examined& newer, const Examined& base,
                                    const RequestFor& request_for, session::Observer& observer) {
-  const session::Request request = RequestToRestore(newer, base.place.Name(), request_for);
+  const session::Request request =
+      RequestToRestore(newer, session::Source::Base(base.place.Name()), request_for);
   session::Outcome outcome;
   if (!RunOnBase(request, request_for(base.place), observer, outcome) || outcome.apply_refusal) {
     return std::nullopt;
@@ -142,8 +143,8 @@ bool ProposeMerge(Examined& examined, const std::string& from, const std::option
   session::Request request = request_for(examined.place);
   request.command = session::Command::kPlan;
   request.change.options = examined.proposal->change.options;
-  request.change.backup.from = from;
-  request.change.backup.merge = request.diagnose = request.reads_keys = true;
+  request.change.source = session::Source::Merge(from);
+  request.diagnose = request.reads_keys = true;
   session::Outcome outcome;
   if (!(other ? RunOnBase(request, request_for(*other), observer, outcome)
               : session::Run(request, observer, outcome)))
@@ -235,7 +236,8 @@ void WeighBackups(Examined& examined, const RequestFor& request_for, session::Ob
       if (ProposeMerge(examined, way.source, std::nullopt, request_for, observer)) return;
       continue;
     }
-    const session::Request request = RequestToRestore(examined, way.source, request_for);
+    const session::Request request =
+        RequestToRestore(examined, session::Source::Restore(way.source), request_for);
     session::Outcome outcome;
     if (!session::Run(request, observer, outcome) || outcome.apply_refusal) continue;
     if (outcome.plan->facts.loss.none()) {
@@ -261,7 +263,7 @@ bool Examined::is_interrupted() const {
 
 Proposal MakeProposal(const session::ChangeRequest& asked, session::Outcome outcome) {
   session::ChangeRequest change{.options = outcome.options,
-                                .backup = asked.backup,
+                                .source = asked.source,
                                 .confirmed_plan = outcome.plan->fingerprint};
   if (outcome.disk) change.confirmed_preparation = report::Fingerprint(outcome.disk->preparation);
   return {std::move(outcome), std::move(change)};
@@ -271,8 +273,10 @@ Status RunOnBase(session::Request request, session::Request base, session::Obser
                  session::Outcome& outcome) {
   std::optional<Status> done;
   base.command = session::Command::kReadOnlyTask;
+  base.change.source = request.change.source;
+  if (base.disk) base.disk->is_source = true;
   base.look = [&](const datadir::Target& target) -> Result<std::string> {
-    request.change.backup.open_member = &target;
+    request.change.source = request.change.source.ReadFrom(target);
     done = session::Run(request, observer, outcome);
     return std::string();
   };

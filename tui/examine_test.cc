@@ -42,7 +42,7 @@ TEST_CASE("TheWizardOrdersBackupsByContentAndProposesOneThatLosesLess") {
     CHECK(examined.has_latest_backup);
     REQUIRE(examined.proposal);
     CHECK(examined.proposal->outcome.plan->facts.loss.none());
-    return examined.proposal->change.backup.from;
+    return examined.proposal->change.source.name();
   };
   fs::create_directory(root / "nodes");
   CHECK(examine("newer").empty());
@@ -55,7 +55,7 @@ TEST_CASE("TheWizardOrdersBackupsByContentAndProposesOneThatLosesLess") {
   const Examined merged =
       Examine({{root / "gap", "", ""}}, request_for, silent, {backups.front()}).at(0);
   REQUIRE(merged.proposal);
-  CHECK(merged.proposal->change.backup.merge);
+  CHECK(merged.proposal->change.source.merges());
   CHECK(etcd::DescribeFacts(merged.proposal->outcome.plan->facts)
             .kept.at(0)
             .text()

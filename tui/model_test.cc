@@ -136,7 +136,7 @@ TEST_CASE("ABackupThatWasFoundIsRestoredOntoAnEmptiedDisk") {
   story.Work();
   CHECK(FocusedChoice(story.model) == "/etcd-snapshot.db on /dev/vdc");
   story.Press("enter");
-  CHECK(std::get<RunTask>(story.task()).change.backup.from == "/dev/vdc:/etcd-snapshot.db");
+  CHECK(std::get<RunTask>(story.task()).change.source.name() == "/dev/vdc:/etcd-snapshot.db");
   story.Work();
   Confirm(story);
   story.Work();
@@ -150,7 +150,7 @@ TEST_CASE("ABackupElsewhereIsNamedInTheSettings") {
   story.Choose("Type the location");
   CHECK_FALSE(Says(story.model, "store-secret"));
   story.Type("s3://backups/etcd-main");
-  CHECK(story.model.form.request.change.backup.from == "s3://backups/etcd-main");
+  CHECK(story.model.form.request.change.source.name() == "s3://backups/etcd-main");
   // How to get there is asked now.
   CHECK(Says(story.model, "store-secret"));
 }

@@ -226,8 +226,8 @@ Finished Story::Run(const RunTask& task) {
   request.data_directory = DirectoryOf(task.place);
   request.command = task.command;
   request.change = task.change;
-  if (const std::string& from = task.change.backup.from; !from.empty() && !task.base) {
-    request.change.backup.from = SharedMembers().string() + from.substr(from.find(':') + 1);
+  if (const std::string& from = task.change.source.name(); !from.empty() && !task.base) {
+    request.change.source.SetName(SharedMembers().string() + from.substr(from.find(':') + 1));
     // A disk has these in the node's manifest.
     request.change.options.name = kNodeName;
     request.change.options.peer_urls = {"http://127.0.0.1:23803"};

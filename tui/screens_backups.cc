@@ -10,7 +10,7 @@ void BeginRestore(Model& model, std::string from) {
   model.form = {};
   model.form.restores_backup = true;
   session::ChangeRequest& change = model.form.request.change;
-  change.backup.from = std::move(from);
+  change.source.SetName(std::move(from));
   change.options.strategy = etcd::Strategy::kRestore;
   // The Confirm screen states the loss, and asks for its acceptance.
   change.options.accept_loss = true;

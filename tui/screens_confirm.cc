@@ -69,7 +69,7 @@ void SayFacts(const Model& model, Page& page) {
 
 void SaySource(const Model& model, Page& page) {
   const session::Outcome& outcome = model.proposal->outcome;
-  if (model.proposal->change.backup.merge) return;
+  if (model.proposal->change.source.merges()) return;
   if (const auto& base = model.proposal->base) {
     page.Say(
         Labelled("Database", fmt::format("is copied from {}, which stays as it is", base->Name())));
@@ -77,7 +77,7 @@ void SaySource(const Model& model, Page& page) {
     const std::string made = FormatTime(outcome.backup->at, "%F %H:%M UTC");
     page.Say(Labelled(
         "Backup",
-        fmt::format("{}, revision {}{}{}", model.proposal->change.backup.from,
+        fmt::format("{}, revision {}{}{}", model.proposal->change.source.name(),
                     outcome.backup->revision, outcome.backup->at == 0 ? "" : ", made " + made,
                     report::DescribeReplay(outcome))));
   }
@@ -286,8 +286,8 @@ std::string DescribeRepair(const Proposal& proposal) {
   if (plan.nothing_to_do() && proposal.outcome.prepares_disk()) {
     return fmt::format("make the disk of {} bootable", name);
   }
-  if (proposal.change.backup.merge) {
-    return fmt::format("recover {} with records from {}{}", name, proposal.change.backup.from,
+  if (proposal.change.source.merges()) {
+    return fmt::format("recover {} with records from {}{}", name, proposal.change.source.name(),
                        compacts);
   }
   if (proposal.base) {

@@ -36,7 +36,7 @@ bool Applies(const session::Option& option, const PlanForm& form) {
   }
   if (option.field.starts_with("backup.")) {
     return form.restores_backup && option.name != "merge" &&
-           (!option.field.starts_with("backup.store-") || store::IsStore(change.backup.from));
+           (!option.field.starts_with("backup.store-") || store::IsStore(change.source.name()));
   }
   // The repair was chosen before, and a loss is accepted on the Confirm screen.
   if (option.name == "strategy" || option.name == "keep-ids" || !option.worst_case.empty()) {
@@ -100,7 +100,7 @@ Effects PlanWithSettings(Model& model) {
   const std::vector<Field> fields = SettingsPage(model).view.fields;
   const auto wrong = std::ranges::find_if(fields, [](const Field& f) { return !f.error.empty(); });
   const bool lacks_backup =
-      model.form.restores_backup && model.form.request.change.backup.from.empty();
+      model.form.restores_backup && model.form.request.change.source.is_own_data();
   if (wrong == fields.end() && !lacks_backup) return StartPlanning(model);
   model.spots[Screen::kSettings].focus =
       lacks_backup ? 0 : static_cast<int>(wrong - fields.begin());

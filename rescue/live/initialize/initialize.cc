@@ -21,8 +21,8 @@ struct StoreEnd {
 // With `verifies`, every backup is read; otherwise only their names.
 Result<StoreEnd> FindStoreEnd(const Request& request, const InitializeRequest& wanted,
                               bool verifies, Observer& observer) {
-  const session::BackupOptions& options = request.change.backup;
-  if (options.from.empty()) return StoreEnd();
+  const session::BackupOptions& options = request.change.source.backup();
+  if (request.change.source.is_own_data()) return StoreEnd();
   if (wanted.lacks_local_store) {
     return StoreEnd{{}, fmt::format("the store {} does not exist yet", options.from)};
   }
@@ -58,7 +58,7 @@ bool IsBehindUnreadBackup(const FileView& data, const etcd::Findings& member,
 // validation was asked for.
 Result<std::optional<etcd::WayOut>> FindBetterRepair(Request request, const StoreEnd& store,
                                                      Observer& observer) {
-  const session::BackupOptions options = std::exchange(request.change.backup, {});
+  const session::BackupOptions options = std::exchange(request.change.source, {}).backup();
   std::vector<etcd::WayOut> ways;
   request.command = Command::kReadOnlyTask;
   request.look = [&](const datadir::Target& target) -> Result<std::string> {
@@ -107,7 +107,7 @@ Result<StoreEnd> CompareWithStore(const Request& request, const InitializeReques
   }
   // Not every request in the WAL is a write.
   if (verdict.backup.revision <= verdict.survivor->backend + verdict.survivor->log_only) {
-    if (request.change.backup.content.to_revision) return store;
+    if (request.change.source.backup().content.to_revision) return store;
     ASSIGN_OR_RETURN(const auto repair, FindBetterRepair(request, store, observer));
     if (repair) return store;
   }
@@ -124,9 +124,9 @@ Result<StoreEnd> CompareWithStore(const Request& request, const InitializeReques
 // procedure expects the state of the store.
 Result<std::optional<etcd::WayOut>> ChooseRepair(const Request& request, const Validated& validated,
                                                  const StoreEnd& store, Observer& observer) {
-  const session::BackupOptions& options = request.change.backup;
+  const session::BackupOptions& options = request.change.source.backup();
   if (validated.verdict.cause.empty() || validated.is_empty || !validated.other_voters.empty() ||
-      options.from.empty() || options.content.to_revision) {
+      request.change.source.is_own_data() || options.content.to_revision) {
     return std::nullopt;
   }
   ASSIGN_OR_RETURN(auto best, FindBetterRepair(request, store, observer));
@@ -142,7 +142,7 @@ Result<std::optional<etcd::WayOut>> ChooseRepair(const Request& request, const V
 
 // Returns the voters that the backup lists beside this member, if it lists this member.
 Result<MemberList> OtherVotersInBackup(const Request& request, const session::MemberClues& clues) {
-  const session::BackupOptions& options = request.change.backup;
+  const session::BackupOptions& options = request.change.source.backup();
   ASSIGN_OR_RETURN(const auto backups, OpenBackups::Open(options, request.live));
   ASSIGN_OR_RETURN(const auto source, backup::OpenSource(backups.files(), backups.path(),
                                                          options.from, options.content));
@@ -198,16 +198,16 @@ Status RefuseOtherVoters(const Request& request, const InitializeRequest& wanted
 
 // The restore looks there for a path without a disk, and validation does not.
 Status RefuseVolume(const Request& request) {
-  if (!request.disk || request.change.backup.from.empty() ||
+  if (!request.disk || request.change.source.is_own_data() ||
       !std::holds_alternative<session::PathHere>(
-          session::ParseBackupPlace(request.change.backup.from))) {
+          session::ParseBackupPlace(request.change.source.name()))) {
     return {};
   }
   return Fail(
       ErrorKind::kUsage, "backup-on-volume",
       fmt::format("cannot initialize a disk from {}: the path does not specify which disk holds "
                   "the backups",
-                  request.change.backup.from),
+                  request.change.source.name()),
       "specify the disk that holds the backups (LABEL=NAME:/PATH), or restore with apply --from");
 }
 
@@ -216,10 +216,10 @@ Status RestoreOrRepair(Request request, bool may_write, Observer& observer, Init
   const std::string what =
       done.repairs ? "repair the data"
                    : fmt::format("restore revision {} from {}", done.found.backup.revision,
-                                 request.change.backup.from);
+                                 request.change.source.name());
   request.command = may_write ? Command::kApply : Command::kPlan;
   if (done.repairs) {
-    request.change.backup = {};
+    request.change.source = {};
     request.change.recommend = true;
     request.change.options.accept_cut_tail = true;
   } else {

@@ -157,7 +157,7 @@ Result<Validated> Validate(const Request& request, const InitializeRequest& want
   Validated validated;
   Request look = request;
   look.command = session::Command::kReadOnlyTask;
-  look.change.backup = {};
+  look.change.source = {};
   look.look = [&](const datadir::Target& target) -> Result<std::string> {
     if (!outcome.running.empty()) return std::string("etcd is running");
     // The data may be half restored.

@@ -25,8 +25,8 @@ struct BackupsCommand {
 
  private:
   Status List(Looking& looking, Found& found) const {
-    ASSIGN_OR_RETURN(auto backups,
-                     session::OpenBackups::Open(places.request.change.backup, live::ThisNode()));
+    ASSIGN_OR_RETURN(auto backups, session::OpenBackups::Open(places.request.change.source.backup(),
+                                                              live::ThisNode()));
     ASSIGN_OR_RETURN(auto listing,
                      session::ListBackups(backups, !places.request.quick, looking.Progress()));
     if (!places.directories.empty() || !places.disks.empty()) {

@@ -118,7 +118,7 @@ struct CheckCommand {
         places.directories.empty() ? live::DirectoriesWithData() : std::vector<std::string>();
     if (directories.size() < 2) return {{"", Look(places)}};
     const std::vector<node::LocalCluster> clusters = node::FindClusters(directories);
-    if (clusters.size() > 1 && !places.request.change.backup.from.empty()) {
+    if (clusters.size() > 1 && !places.request.change.source.is_own_data()) {
       return {{"", Fail(ErrorKind::kUsage, "no-target",
                         "this machine has several etcd clusters, and --from is the backup of one",
                         fmt::format("add one of the data directories: {}",
@@ -130,7 +130,7 @@ struct CheckCommand {
       one.directories = {directory};
       // The backup and the disk's secret are checked once.
       if (all.size() + 1 < directories.size()) {
-        one.request.change.backup = {};
+        one.request.change.source = {};
         one.disks.clear();
         one.secrets.clear();
       }
@@ -141,7 +141,7 @@ struct CheckCommand {
   }
 
   Result<check::Readiness> Look(PlaceWords here) const {
-    const auto backup = std::exchange(here.request.change.backup, {});
+    const auto backup = std::exchange(here.request.change.source, {}).backup();
     PlaceWords disk = here;
     session::Request locked;
     disk.directories.clear();

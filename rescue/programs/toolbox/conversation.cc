@@ -101,7 +101,8 @@ void SayWorstCases(session::Request request, Console& out) {
 
 // What a plan names has to be there for whoever applies it in another folder.
 void NameInFull(session::Request& request) {
-  std::vector<std::string*> paths = {&request.journal_directory, &request.change.backup.from};
+  std::string source = request.change.source.name();
+  std::vector<std::string*> paths = {&request.journal_directory, &source};
   if (request.disk) {
     paths.push_back(&request.disk->name);
   } else {
@@ -112,6 +113,7 @@ void NameInFull(session::Request& request) {
     if (!std::filesystem::exists(*path, error)) continue;
     *path = std::filesystem::absolute(*path, error).lexically_normal();
   }
+  request.change.source.SetName(std::move(source));
 }
 
 // For `apply FILE`.
@@ -145,7 +147,7 @@ Result<session::Request> RequestFor(session::Command command, const RescueWords&
       return Fail(ErrorKind::kUsage, "usage", "--hash-at: invalid revision: " + words.hash_at);
     }
   }
-  if (request.change.backup.restores()) {
+  if (request.change.source.restores()) {
     if (words.has_strategy && request.change.options.strategy != etcd::Strategy::kRestore) {
       return Fail(ErrorKind::kUsage, "not-for-strategy",
                   "--from can only be used with --strategy restore");
@@ -158,7 +160,7 @@ Result<session::Request> RequestFor(session::Command command, const RescueWords&
 // A backup's data are to begin on a machine where nothing says who it is.
 bool LacksNames(const Status& status, const RescueWords& words) {
   const session::ChangeRequest& change = words.places.request.change;
-  return !status && status.error().code == "no-name" && change.backup.restores() &&
+  return !status && status.error().code == "no-name" && change.source.restores() &&
          change.options.name.empty() && change.options.peer_urls.empty();
 }
 
@@ -293,7 +295,7 @@ Status Conversation::Work() {
   if (!request) {
     const bool is_unnamed = words_.places.directories.empty() && words_.places.disks.empty();
     const bool explains = command_ == session::Command::kInspect || NeedsPlan(command_);
-    if (is_unnamed && explains && words_.places.request.change.backup.from.empty()) {
+    if (is_unnamed && explains && words_.places.request.change.source.is_own_data()) {
       if (auto observed = live::ObserveMissingDirectory()) {
         outcome_.diagnosis = std::move(observed->diagnosis);
         // The error would suggest a restore, which is wrong if only this member's data is gone.
@@ -311,11 +313,11 @@ Status Conversation::Work() {
   request_->before_undo = command_ == session::Command::kUndo && only_shows_;
   if (request_->disk) request_->disk->unlocked = &unlocked_;
   session::ChangeRequest& change = request_->change;
-  change.recommend = !change.backup.restores()
+  change.recommend = !change.source.restores()
                          ? command_ == session::Command::kPlan && !words_.has_strategy &&
                                change.confirmed_plan.empty()
                          : is_person_;
-  change.advise = json_ && only_shows_ && !change.backup.restores();
+  change.advise = json_ && only_shows_ && !change.source.restores();
   if (may_write_ && asks_) {
     request_->confirm = [this] {
       Console out(STDOUT_FILENO);
@@ -493,7 +495,7 @@ int Conversation::SayNoRescueIsNeeded(const Error& refusal) const {
     report::SayCure(diagnosis.first(), lines);
   }
   // The operator may know that this cluster has lost its data.
-  if (words_.places.request.change.backup.restores() && !words_.next.apply.empty()) {
+  if (words_.places.request.change.source.restores() && !words_.next.apply.empty()) {
     const node::NodeCommand stop = node::StopCommand(outcome_.host);
     Steps steps = {Heading(
         "to replace its data with the backup, stop etcd on every member, and restore it here")};

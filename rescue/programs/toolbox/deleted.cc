@@ -160,7 +160,7 @@ struct DeletedCommand {
 
  private:
   Status Prepare() {
-    backup = std::exchange(places.request.change.backup, {});
+    backup = std::exchange(places.request.change.source, {}).backup();
     const auto [named, end] = std::ranges::stable_partition(selector.names, std::not_fn(IsPlace));
     places.directories.insert(places.directories.end(), named, end);
     selector.names.erase(named, end);

@@ -180,13 +180,14 @@ Status EtcdbrctlOptions::TranslateMembers(etcd::PlanOptions& member,
 
 Status EtcdbrctlOptions::Translate(session::ChangeRequest& change,
                                    unattended::InitializeRequest& wanted) const {
-  session::BackupOptions& backup = change.backup;
+  session::Source& source = change.source;
   if (has_provider()) {
-    ASSIGN_OR_RETURN(backup.from, LocateStore(wanted));
+    ASSIGN_OR_RETURN(std::string store, LocateStore(wanted));
+    source.SetName(std::move(store));
     if (wanted.owner.empty()) wanted.owner = EtcdbrctlVariable("POD_NAMESPACE");
   }
-  if (!endpoint_.empty()) backup.store.endpoint = endpoint_;
-  if (skips_hash_check_) backup.content.accept_hash_mismatch = true;
+  if (!endpoint_.empty()) source.store().endpoint = endpoint_;
+  if (skips_hash_check_) source.content().accept_hash_mismatch = true;
   return TranslateMembers(change.options, wanted);
 }
 

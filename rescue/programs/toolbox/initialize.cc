@@ -55,7 +55,7 @@ struct InitializeCommand {
       wanted.owner = owner;
       wanted.may_write = yes;
       RETURN_IF_ERROR(etcdbrctl.Translate(words.request.change, wanted));
-      if (words.request.change.backup.from.empty()) RETURN_IF_ERROR(RefuseOptionsForBackup());
+      if (words.request.change.source.is_own_data()) RETURN_IF_ERROR(RefuseOptionsForBackup());
       ASSIGN_OR_RETURN(const auto request, MakeRequest(words));
       unattended::Initialized done;
       Status status = unattended::Initialize(request, wanted, looking.observer, done);

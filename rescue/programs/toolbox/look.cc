@@ -31,7 +31,7 @@ Status RefuseTornDatabase(const etcd::Findings& findings) {
 }  // namespace
 
 Status Looking::Into(PlaceWords words, Look look) {
-  words.request.change.backup = {};  // of `backups`; nothing is restored here
+  words.request.change.source = {};  // of `backups`; nothing is restored here
   NameTheOnly(words);
   ASSIGN_OR_RETURN(auto request, MakeRequest(words));
   request.command = session::Command::kReadOnlyTask;

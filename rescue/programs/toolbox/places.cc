@@ -36,6 +36,13 @@ struct DeclareSlot {
   CLI::Option* operator()(const session::OneOf& one) const {
     return AddChoice(command, name, one, help);
   }
+  CLI::Option* operator()(const session::SourceName& slot) const {
+    return command.add_option_function<std::string>(
+        name, [slot](const std::string& text) { slot.source->SetName(text); }, help);
+  }
+  CLI::Option* operator()(const session::SourceMerges& slot) const {
+    return command.add_flag_callback(name, [slot] { slot.source->SetMerge(true); }, help);
+  }
   // Of jobs only.
   template <typename Value>
     requires(!std::is_pointer_v<Value>)
@@ -274,7 +281,7 @@ secret::SecretSources SourcesFrom(const PlaceWords& words) {
 
 Result<std::vector<session::Request>> MakeRequests(const PlaceWords& words) {
   // Of a disk, or of an object store.
-  if (!words.disks.empty() || !words.request.change.backup.from.empty()) GuardSecrets();
+  if (!words.disks.empty() || !words.request.change.source.is_own_data()) GuardSecrets();
   const std::vector<std::string>& secrets = words.secrets;
   if (secrets.size() > 1 && secrets.size() != words.disks.size()) {
     return NoTarget("the number of --secret options does not match the number of disks",
@@ -344,7 +351,7 @@ Result<session::Request> MakeRequest(const PlaceWords& words) {
     return std::move(requests.front());
   }
   if (requests.empty()) {
-    ASSIGN_OR_RETURN(const std::string offer, OfferPlaces(words.request.change.backup.from));
+    ASSIGN_OR_RETURN(const std::string offer, OfferPlaces(words.request.change.source.name()));
     return NoTarget("no data directory or disk was specified", offer);
   }
   return NoTarget(

@@ -24,7 +24,7 @@ bool HasOption(std::span<const CommandOption> options, const CommandOption& opti
 
 bool OverridesCheck(const Request& request) {
   return !request.change.options.accepted.empty() ||
-         request.change.backup.content.accept_hash_mismatch ||
+         request.change.source.backup().content.accept_hash_mismatch ||
          (request.disk && !request.disk->policy.accepted.empty());
 }
 
@@ -129,7 +129,7 @@ void AcceptHeader(const std::string& code, Attempt& attempt) {
 std::vector<Attempt> Resolve(Attempt attempt, const Outcome& outcome, const Error& error) {
   const std::string& code = error.code;
   session::ChangeRequest& change = attempt.request.change;
-  const bool has_backup = change.backup.restores();
+  const bool has_backup = change.source.restores();
   const bool lacks_name = code == "no-name" && has_backup;
   const auto own = lacks_name || code == "no-peer-url" ? NamesOfThisMachine() : std::nullopt;
   if (own) {
@@ -148,7 +148,7 @@ std::vector<Attempt> Resolve(Attempt attempt, const Outcome& outcome, const Erro
   } else if (FindOption(error.retry, "--remove-disposable") != nullptr) {
     attempt.Set("--remove-disposable", change.options.remove_disposable);
   } else if (code.starts_with("snapshot-hash-")) {
-    attempt.Set("--accept-hash-mismatch", change.backup.content.accept_hash_mismatch);
+    attempt.Set("--accept-hash-mismatch", change.source.content().accept_hash_mismatch);
   } else if (code == "rehearsal-failed") {
     if (const auto way = WayOf(error.retry)) attempt.Follow(*way);
   } else if (outcome.advice && !outcome.plan) {

@@ -84,9 +84,9 @@ etcd::Supplement SupplementOf(const backup::Source& source) {
 
 Result<etcd::Findings> InspectWithSource(const Request& request, const datadir::Target& target,
                                          etcd::InspectOptions options) {
-  const BackupOptions& named = request.change.backup;
+  const BackupOptions& named = request.change.source.backup();
   ASSIGN_OR_RETURN(const BackupLocation from, LocateBackup(request, target));
-  const bool is_member = named.open_member != nullptr || from.IsMemberDirectory();
+  const bool is_member = request.change.source.member() != nullptr || from.IsMemberDirectory();
   std::string path = from.path;
   if (is_member) {
     ASSIGN_OR_RETURN(const bool is_below, Exists(*from.files, JoinPath(path, "member")));
@@ -116,8 +116,8 @@ bool BackupLocation::IsMemberDirectory() const {
 }
 
 Result<BackupLocation> LocateBackup(const Request& request, const datadir::Target& target) {
-  const BackupOptions& options = request.change.backup;
-  if (const datadir::Target* const member = options.open_member) {
+  const BackupOptions& options = request.change.source.backup();
+  if (const datadir::Target* const member = request.change.source.member()) {
     return BackupLocation{member->data.get(), member->places.directory, ""};
   }
   const BackupPlace place = ParseBackupPlace(options.from);
@@ -182,8 +182,9 @@ Status RefuseMergeAfterRepair(const datadir::Target& target, const report::Inspe
 
 Result<etcd::Findings> InspectAndMerge(const Request& request, const datadir::Target& target,
                                        etcd::InspectOptions options) {
-  const BackupOptions& named = request.change.backup;
-  if (!named.merge || !NeedsPlan(request.command)) return etcd::Inspect(*target.data, options);
+  const BackupOptions& named = request.change.source.backup();
+  if (!request.change.source.merges() || !NeedsPlan(request.command))
+    return etcd::Inspect(*target.data, options);
   ASSIGN_OR_RETURN(etcd::Findings findings, InspectWithSource(request, target, std::move(options)));
   auto& use = findings.recovery.supplement;
   if (use) use->from = named.from;

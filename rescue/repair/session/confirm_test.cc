@@ -65,7 +65,7 @@ TEST_CASE("WhatChangedWhileSomebodyThoughtIsNotWrittenTo") {
 TEST_CASE("ARestoreIsRefusedIfItsPlanChangesAtThePrompt") {
   Asking asking;
   const testing::Unpacked source("3516-leader");
-  asking.request.change.backup.from = source.backend();
+  asking.request.change.source.SetName(source.backend());
   asking.request.change.options.strategy = etcd::Strategy::kRestore;
   std::function<void()> meanwhile;
   SECTION("the backup is replaced") {
@@ -94,7 +94,7 @@ TEST_CASE("ABackupIsProvenBeforeTheQuestionAndItsDirectoryMadeAfterIt") {
   Asking asking;
   const std::string directory = asking.request.data_directory += "-new";
   ChangeRequest& change = asking.request.change;
-  change.backup.from = asking.survivor.backend();
+  change.source.SetName(asking.survivor.backend());
   change.options.strategy = etcd::Strategy::kRestore;
   change.options.name = "cp-9";
   change.options.peer_urls = {"http://10.0.0.9:2380"};

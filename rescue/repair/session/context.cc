@@ -85,7 +85,7 @@ Status BeginWriting(const Context& context) {
 }
 
 bool RestoresBackup(const Request& request) {
-  return request.change.backup.restores() && NeedsPlan(request.command);
+  return request.change.source.restores() && NeedsPlan(request.command);
 }
 
 const etcd::Findings* FindEarlierFindings(const Request& request, const datadir::Target& target) {

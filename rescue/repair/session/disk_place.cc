@@ -266,12 +266,10 @@ Status Disk::FindKey() {
   if (encrypted_.empty()) return {};
   Status closed = Unlock();
   if (!encrypted_.front().unlocked) return closed;
-  const bool uses_backup = RestoresBackup(context_.request) || context_.request.change.backup.merge;
-  if (encrypted_.front().unlocked->own_data_only && uses_backup) {
-    return Fail(ErrorKind::kRefused, "own-data-only",
-                "refusing to use a backup with a secret that was sealed to the TPM without a "
-                "PIN: anyone who can submit rescue jobs to this machine could supply the backup",
-                "provide the master secret directly, or seal it with a PIN");
+  const Request& request = context_.request;
+  if (encrypted_.front().unlocked->own_data_only &&
+      (NeedsPlan(request.command) || asked().is_source)) {
+    RETURN_IF_ERROR(CheckAllowedWithoutPin(request.change.source.kind()));
   }
   if (MayHoldVolumes()) {
     RETURN_IF_ERROR(FindInside(std::move(closed)));

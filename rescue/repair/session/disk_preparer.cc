@@ -12,7 +12,7 @@ constexpr std::string_view kCorruptSector = "corrupt-sector";
 // The run reads these paths, which may be on the volume.
 std::vector<std::string> PathsInUse(const Request& request) {
   std::vector<std::string> paths;
-  for (const std::string& path : {request.change.backup.from, request.log_directory}) {
+  for (const std::string& path : {request.change.source.name(), request.log_directory}) {
     if (path.empty()) continue;
     std::string normal = std::filesystem::path(path).lexically_normal().relative_path().string();
     if (normal.ends_with('/')) normal.pop_back();

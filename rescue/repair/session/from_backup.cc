@@ -142,11 +142,12 @@ Result<std::string> FromElsewhere::Inspect(const Context& context, const Place& 
 
 Status FromElsewhere::OpenSource(const Request& request, const datadir::Target& target,
                                  const etcd::Findings* old) {
-  const BackupOptions& options = request.change.backup;
+  const BackupOptions& options = request.change.source.backup();
   from_ = {};  // A disk is closed before it is opened again.
   ASSIGN_OR_RETURN(from_, LocateBackup(request, target));
   member_base_.reset();
-  if (options.open_member != nullptr || (backup::NeedsBase(old) && from_.IsMemberDirectory())) {
+  if (request.change.source.kind() == Source::Kind::kBase ||
+      (backup::NeedsBase(old) && from_.IsMemberDirectory())) {
     const std::string database = JoinPath(from_.path, etcd::kBackendPath);
     if (from_.local != nullptr && from_.files->Stat(database)) {
       RETURN_IF_ERROR(datadir::RefuseInside(target.places, *from_.local, database, options.from));

@@ -58,7 +58,7 @@ struct Scene {
   Scene() {
     SaveSnapshot(source, snapshot);
     request.live = live::ThisNode();
-    request.change.backup.from = snapshot;
+    request.change.source.SetName(snapshot);
     request.change.options.strategy = etcd::Strategy::kRestore;
   }
   Status Do(Command command, const std::string& data) {
@@ -223,7 +223,7 @@ TEST_CASE("WithoutABackendEverythingSinceTheBackupComesFromTheLog") {
   CHECK(testing::TreeOf(*scene.source.Files()) == before);
   // Whoever asks for a revision wants to go back there.
   scene.NameMember();
-  scene.request.change.backup.content.to_revision = whole.backend->latest.main;
+  scene.request.change.source.content().to_revision = whole.backend->latest.main;
   REQUIRE(scene.Do(kApply, scene.source.data()));
   CHECK(scene.outcome.built->carried_entries == 0);
 }
@@ -298,7 +298,7 @@ TEST_CASE("WhatK3sAndK0sStillHaveInSqliteIsSaidOfAnEtcdThatLeadsAlone") {
     scene.NameMember();
     const std::string data = (home / directory).string();
     REQUIRE(scene.Do(kApply, data));
-    scene.request.change.backup.from.clear();
+    scene.request.change.source = {};
     scene.request.change.options = {};
     REQUIRE(scene.Do(kPlan, data));
     REQUIRE(scene.outcome.plan->nothing_to_do());
@@ -398,7 +398,7 @@ TEST_CASE("ABackupInsideTheMemberThatItWouldReplaceIsRefused") {
   const fs::path other_name = scene.folder.path() / "harmless";
   fs::create_directory_symlink(old.data() + "/member/snap", other_name);
   for (const fs::path& from : {fs::path(old.data()) / "member/snap/db", other_name / "db"}) {
-    scene.request.change.backup.from = from.string();
+    scene.request.change.source.SetName(from.string());
     const Status refused = scene.Do(kApply, old.data());
     REQUIRE_FALSE(refused);
     CHECK(refused.error().code == "inside-member");
@@ -406,7 +406,7 @@ TEST_CASE("ABackupInsideTheMemberThatItWouldReplaceIsRefused") {
   CHECK(testing::TreeOf(*old.Files()) == before);
   // What an earlier restore has set aside is a backup as any other.
   fs::copy(old.data() + "/member", old.data() + "/member.before", fs::copy_options::recursive);
-  scene.request.change.backup.from = old.data() + "/member.before/snap/db";
+  scene.request.change.source.SetName(old.data() + "/member.before/snap/db");
   CHECK(scene.Do(kPlan, old.data()));
 }
 

@@ -33,7 +33,7 @@ struct TwoCopies {
   explicit TwoCopies(const std::string& fixture = "3516-leader")
       : older(fixture), newer(fixture), base(etcd::Inspect(*older.Files()).value()) {
     request.data_directory = newer.data();
-    request.change.backup.from = older.data();
+    request.change.source.SetName(older.data());
     request.change.options.strategy = etcd::Strategy::kRestore;
   }
 
@@ -80,8 +80,9 @@ struct TwoCopies {
 
 TEST_CASE("TheWalOfACorruptMemberIsReplayedOnAnOlderMembersDatabase", "[exhaustive]") {
   TwoCopies copies(GENERATE_SAMPLE("3423-leader-snap", "3516-leader", "371-leader-snap"));
-  copies.request.change.backup.from += GENERATE_SAMPLE("", "/member", "/member/snap/db");
-  INFO(copies.request.change.backup.from);
+  copies.request.change.source.SetName(copies.older.data() +
+                                       GENERATE_SAMPLE("", "/member", "/member/snap/db"));
+  INFO(copies.request.change.source.name());
   copies.WriteWal(copies.applied() - 5, copies.newest());
   damage::BreakLeaf("key")(*copies.newer.Files());
   const auto before = testing::TreeOf(*copies.older.Files());
@@ -109,8 +110,7 @@ TEST_CASE("AMemberThatTheCallerHasOpenIsTheBase") {
   look.command = Command::kReadOnlyTask;
   look.data_directory = copies.older.data();
   look.look = [&](const datadir::Target& older) -> Result<std::string> {
-    copies.request.change.backup.from = "the other disk";
-    copies.request.change.backup.open_member = &older;
+    copies.request.change.source = Source::Base("the other disk").ReadFrom(older);
     RETURN_IF_ERROR(copies.Do(Command::kApply));
     return std::string();
   };
@@ -148,7 +148,7 @@ TEST_CASE("ABaseFromAnotherClusterLosesEverything") {
   copies.WriteWal(copies.applied() - 5, copies.newest());
   damage::BreakLeaf("key")(*copies.newer.Files());
   const Unpacked stranger("3530-learner");
-  copies.request.change.backup.from = stranger.backend();
+  copies.request.change.source.SetName(stranger.backend());
   REQUIRE(copies.Do(Command::kPlan));
   CHECK(copies.outcome.plan->wal.carried_entries == 0);
   CHECK(copies.outcome.plan->facts.loss.unknown);

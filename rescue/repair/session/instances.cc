@@ -46,7 +46,7 @@ Status Instances::ForEachOther(const std::function<Status(const Instance& instan
     for (std::string& directory : FindOtherInstances(request, place.target())) {
       Request& other = session_.other_requests.emplace_back(request);
       other.data_directory = std::move(directory);
-      other.change.backup = {};  // It is merged only into the first.
+      other.change.source = {};  // It is merged only into the first.
       session_.other_changes.push_back(FromSurvivor());
     }
   }

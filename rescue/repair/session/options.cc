@@ -176,27 +176,27 @@ constexpr Option kOptions[] = {
      "--disk, the path can be on that disk or on this machine. For a backup on another disk, use "
      "LABEL=NAME:/PATH (or UUID=, SERIAL=, or a device). For an object store, use "
      "s3://BUCKET/PREFIX (or abs, gs, swift, oss)",
-     [](Request& request) -> Slot { return &request.change.backup.from; }},
+     [](Request& request) -> Slot { return SourceName{&request.change.source}; }},
     {"merge", "backup.merge", "", kBackup | kForExperts,
      "with --from, do not restore, but take only the records that a corrupt database lacks. The "
      "source can also be another member's data directory",
-     [](Request& request) -> Slot { return &request.change.backup.merge; }},
+     [](Request& request) -> Slot { return SourceMerges{&request.change.source}; }},
     {"store-secret", "backup.store-secret", "PATH", kStore,
      "the object store's credentials, as a JSON file or a directory with one file for each field; "
      "default: the environment variables of etcdbrctl or of the provider",
-     [](Request& request) -> Slot { return &request.change.backup.store.secret; }},
+     [](Request& request) -> Slot { return &request.change.source.store().secret; }},
     {"store-endpoint", "backup.store-endpoint", "URL", kStore,
      "the object store's URL, if it is not the provider's default endpoint",
-     [](Request& request) -> Slot { return &request.change.backup.store.endpoint; }},
+     [](Request& request) -> Slot { return &request.change.source.store().endpoint; }},
     {"store-ca", "backup.store-ca", "FILE", kStore,
      "PEM file with the private CA that signed the object store's certificate",
-     [](Request& request) -> Slot { return &request.change.backup.store.ca; }},
+     [](Request& request) -> Slot { return &request.change.source.store().ca; }},
     {"to-revision", "backup.to-revision", "N", kAnyBackup,
      "with --from, restore only up to this revision",
-     [](Request& request) -> Slot { return &request.change.backup.content.to_revision; }},
+     [](Request& request) -> Slot { return &request.change.source.content().to_revision; }},
     {"accept-hash-mismatch", "backup.accept-hash-mismatch", "", kAnyBackup | kForExperts,
      "with --from, accept a snapshot whose checksum is zero or wrong, if its structure is intact",
-     [](Request& request) -> Slot { return &request.change.backup.content.accept_hash_mismatch; },
+     [](Request& request) -> Slot { return &request.change.source.content().accept_hash_mismatch; },
      "", "its values were corrupted by a failing disk or tampered with"},
     {"accept-cut-tail", "accept-cut-tail", "", kExpertsPlan,
      "truncate a corrupt last WAL record that would stop etcd from starting",
@@ -250,6 +250,8 @@ Status SetOption(const Slot& slot, std::string_view text) {
     **on = text == "yes";
   } else if (std::string* const* into = std::get_if<std::string*>(&slot)) {
     **into = text;
+  } else if (const auto* name = std::get_if<SourceName>(&slot)) {
+    name->source->SetName(std::string(text));
   } else if (auto* const* perhaps = std::get_if<std::optional<std::uint64_t>*>(&slot)) {
     (*perhaps)->reset();
     if (!text.empty()) {
@@ -272,6 +274,7 @@ Status SetOption(const Slot& slot, std::string_view text) {
 std::string OptionText(const Slot& slot) {
   if (bool* const* on = std::get_if<bool*>(&slot)) return **on ? "yes" : "no";
   if (std::string* const* text = std::get_if<std::string*>(&slot)) return **text;
+  if (const auto* name = std::get_if<SourceName>(&slot)) return name->source->name();
   if (auto* const* perhaps = std::get_if<std::optional<std::uint64_t>*>(&slot)) {
     return **perhaps ? fmt::format("{}", ***perhaps) : "";
   }

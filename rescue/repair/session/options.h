@@ -43,8 +43,17 @@ struct DiskUuid {
   std::string* uuid;
 };
 
-using Slot = std::variant<bool*, std::optional<std::uint64_t>*, std::string*,
-                          std::vector<std::string>*, OneOf, Codes, DiskName, DiskUuid>;
+// The two options that decide the kind of a source: a text, and a flag.
+struct SourceName {
+  Source* source;
+};
+struct SourceMerges {
+  Source* source;
+};
+
+using Slot =
+    std::variant<bool*, std::optional<std::uint64_t>*, std::string*, std::vector<std::string>*,
+                 OneOf, Codes, DiskName, DiskUuid, SourceName, SourceMerges>;
 
 struct Option {
   // What it is said of, which is its heading in the help; a command takes some of these.

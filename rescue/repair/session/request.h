@@ -3,12 +3,11 @@
 #pragma once
 
 #include "rescue/common/base/base.h"
-#include "rescue/etcd/backup/restore_source.h"
 #include "rescue/etcd/compare/compare_members.h"
 #include "rescue/etcd/plan/plan.h"
 #include "rescue/repair/datadir/data_dir.h"
 #include "rescue/repair/report/outcome.h"
-#include "rescue/repair/store/access.h"
+#include "rescue/repair/session/source.h"
 #include "rescue/unlock/disk/header.h"
 #include "rescue/unlock/disk/unlock_cache.h"
 #include "rescue/unlock/secret/supply.h"
@@ -18,29 +17,11 @@ namespace rescue::session {
 class LiveNode;
 
 using report::Command;
-// Strategy restore from a backup instead of the survivor's own backend.
-struct BackupOptions {
-  // A snapshot file, a copy of a backend, or a folder with backups: a path on this machine, for a
-  // disk one in its volume; or on another disk: "LABEL=BACKUP:/etcd", "UUID=...:/etcd",
-  // "SERIAL=...:/etcd", "/dev/vdc1:/etcd"; or an object store. Empty: no backup.
-  std::string from;
-  store::AccessOptions store;     // of an object store ("s3://BUCKET/PREFIX")
-  backup::SourceOptions content;  // how much of it, and in which state
-  bool merge = false;             // It is not restored, and only supplies records to a repair.
-  // Another member's data directory that the caller has open, such as one on an unlocked disk (see
-  // Request::look). If it is set, that member's database is the backup, and `from` is only its name
-  // in messages; `from` must not be empty. The directory is only read, and must outlive the run.
-  // The plan shows whether the member's own WAL continues that database.
-  const datadir::Target* open_member = nullptr;
-
-  bool restores() const { return !from.empty() && !merge; }
-  bool operator==(const BackupOptions&) const = default;
-};
 
 // What a plan is to lead to, and how far it is carried out.
 struct ChangeRequest {
   etcd::PlanOptions options = {};
-  BackupOptions backup = {};  // of strategy restore, from a backup
+  Source source = {};
   // Compare all strategies; and plan what is recommended: instead of options.strategy, and of a
   // backup where nobody has said by how much the revision is raised.
   bool advise = false;
@@ -77,6 +58,8 @@ struct DiskRequest {
   bool may_be_emptied = false;
   // Of kReadOnlyTask: sectors that fail their integrity check read as zeros (corrupt_sectors.h).
   bool reads_corrupt_sectors = false;
+  // Of kReadOnlyTask: the disk is opened as the source of Request::change, which writes elsewhere.
+  bool is_source = false;
   disk::HeaderPolicy policy;
   // Where its secret comes from, of which an interface makes `secret`: that is asked only when the
   // disk is to be unlocked.

@@ -135,6 +135,18 @@ struct FieldReader {
   std::string_view field;
   const json& value;
 
+  Status operator()(const session::SourceName& slot) const {
+    std::string name;
+    RETURN_IF_ERROR((*this)(&name));
+    slot.source->SetName(std::move(name));
+    return {};
+  }
+  Status operator()(const session::SourceMerges& slot) const {
+    bool merges = false;
+    RETURN_IF_ERROR((*this)(&merges));
+    slot.source->SetMerge(merges);
+    return {};
+  }
   Status operator()(bool* into) const {
     if (!value.is_boolean()) return BadJob(field, "must be true or false");
     *into = value.get<bool>();
@@ -223,6 +235,8 @@ struct FieldWriter {
   }
   json operator()(const std::string* text) const { return *text; }
   json operator()(const std::vector<std::string>* texts) const { return *texts; }
+  json operator()(const session::SourceName& slot) const { return slot.source->name(); }
+  json operator()(const session::SourceMerges& slot) const { return slot.source->merges(); }
   json operator()(const OneOf& one) const { return one.words[one.now]; }
   json operator()(const Codes& codes) const { return *codes.accepted; }
   json operator()(const DiskName& disk) const {
@@ -285,9 +299,9 @@ Status CheckTogether(const json& document, const Job& job, JobUse use) {
   const session::ChangeRequest& change = job.request.change;
   const session::DiskRequest& disk = *job.request.disk;
   if (document.contains("backup")) {
-    if (change.backup.from.empty())
+    if (change.source.name().empty())
       return BadJob("backup.from", "missing; set it to the location of the backup");
-    if (!change.backup.merge && change.options.strategy != etcd::Strategy::kRestore) {
+    if (change.source.restores() && change.options.strategy != etcd::Strategy::kRestore) {
       return BadJob("strategy", "must be \"restore\" when a backup is specified");
     }
   }
@@ -348,6 +362,8 @@ struct SlotSchema {
     return {{"type", "integer"}, {"minimum", 0}, {"maximum", ~std::uint64_t{0}}};
   }
   json operator()(const std::string*) const { return TextSchema(); }
+  json operator()(const session::SourceName&) const { return TextSchema(); }
+  json operator()(const session::SourceMerges&) const { return {{"type", "boolean"}}; }
   json operator()(const std::vector<std::string>*) const {
     json url = TextSchema();
     url["pattern"] = "^(http|https|unix|unixs)://[^/?#@]+:[0-9]+$";

@@ -92,7 +92,7 @@ TEST_CASE("ARequestThatWasWrittenIsReadAgain") {
   change.options.peer_urls = {"https://10.0.0.5:2380"};
   change.options.bump_revision = 7;
   change.options.token = "a token";
-  change.backup.from = "/backups/etcd-main";
+  change.source.SetName("/backups/etcd-main");
   change.confirmed_plan = "08d96118abcd";
   change.keep_report = false;
   const auto document = WriteJob(request);
@@ -145,9 +145,9 @@ TEST_CASE("AJobMayRestoreFromABackup") {
   const auto job = ParseJob(R"({"version":1,"strategy":"restore","consent":{"uuid":"abc"},
     "backup":{"from":"LABEL=BACKUP:/etcd","to-revision":12}})");
   REQUIRE(job);
-  CHECK(job->request.change.backup.from == "LABEL=BACKUP:/etcd");
-  CHECK(job->request.change.backup.content.to_revision == 12U);
-  CHECK_FALSE(job->request.change.backup.content.accept_hash_mismatch);
+  CHECK(job->request.change.source.name() == "LABEL=BACKUP:/etcd");
+  CHECK(job->request.change.source.backup().content.to_revision == 12U);
+  CHECK_FALSE(job->request.change.source.backup().content.accept_hash_mismatch);
   for (const char* bad :
        {R"("backup":{})", R"("backup":{"from":1})", R"("backup":{"from":"a","to-revision":-1})",
         R"("backup":{"from":"a","form":"b"})", R"("backup":"a")"}) {
