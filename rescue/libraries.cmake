@@ -21,7 +21,7 @@ set(batches batch_formats batch_plans batch_knowledge batch_agent batch_network 
 set(batch_formats base edit bolt raftlog kubernetes mvcc)
 set(batch_plans reconstruct inspect compare plan backup)
 set(batch_knowledge secret disk node causes procedures)
-set(batch_agent report datadir observe session unattended rpc tui shared agent)
+set(batch_agent report datadir observe session guide unattended rpc tui shared agent)
 set(batch_network network store_reader)
 set(batch_toolbox cluster local rejoin check initialize toolbox)
 

@@ -12,10 +12,6 @@ void ArriveAtDisks(Model& model, Finished finished) {
     model.notice = ErrorLines(finished.status.error());
     return;
   }
-  // An emptied disk may also be a node's root, whose etcd has its data on another disk.
-  if (std::ranges::none_of(finished.disks, &disk::FoundDisk::is_candidate)) {
-    for (disk::FoundDisk& disk : finished.disks) disk.is_candidate = disk.is_emptied;
-  }
   // A machine may show twenty disks that cannot be chosen.
   std::ranges::stable_partition(finished.disks, std::identity(), &disk::FoundDisk::is_candidate);
   // Every candidate is marked, unless the operator has cleared its mark before.
@@ -59,6 +55,13 @@ Effects RefuseSecret(Model& model, const Error& error) {
   model.notice = ErrorLines(error);
   WipeSecret(model);
   if (AsksForPin(model, error) || secret::IsAgeError(error)) return {};
+  if (guide::IsRefusalOfTpm(error)) {
+    model.has_tpm_refused = true;
+    model.step = SecretStep::kSecret;
+    model.spots.erase(Screen::kSecret);
+    model.notice.back().text += " The log has the details.";
+    return {};
+  }
   if (std::exchange(model.may_lack_salt, false)) {
     model.notice.push_back(Text(
         "A master secret needs both its key and its salt: enter the whole file.", Style::kWarn));
@@ -80,13 +83,11 @@ Effects RefuseSecret(Model& model, const Error& error) {
 
 // Returns why the operator has to stay on the Secret screen, or null.
 const Error* FindUnlockError(const Model& model, const std::vector<Examined>& all) {
-  if (!all.empty() && std::ranges::all_of(all, &Examined::has_never_joined))
-    return &all.front().status.error();
+  if (const Error* const error = WhyAllAreLocked(all)) return error;
   const auto locked = std::ranges::find_if(
       all, [](const Examined& one) { return one.is_locked() && !one.has_never_joined(); });
   if (locked == all.end()) return nullptr;
   const Error& error = locked->status.error();
-  if (std::ranges::all_of(all, &Examined::is_locked)) return &error;
   if (model.screen != Screen::kSecret || error.code == "no-secret") return nullptr;
   const bool has_unlocked_one = std::ranges::any_of(all, [&](const Examined& one) {
     return IsEncrypted(one.place) && !one.is_locked() &&
@@ -95,37 +96,16 @@ const Error* FindUnlockError(const Model& model, const std::vector<Examined>& al
   return has_unlocked_one ? nullptr : &error;
 }
 
-// The disks come first, so that no backup changes what their members are called.
-std::vector<std::set<std::string>> NamesByCluster(const Model& model) {
-  std::vector<std::set<std::string>> clusters;
-  const auto add = [&](std::initializer_list<session::MemberList> lists) {
-    std::set<std::string>& names = clusters.emplace_back();
-    for (const session::MemberList& members : lists) {
-      for (const raftlog::Member& member : members) names.insert(member.name);
-    }
-  };
-  for (const Examined& one : model.examined) {
-    add({{one.member}, one.others, one.known_to_node, one.look.missing_before});
-  }
-  for (const Examined& one : model.examined) {
-    for (const FoundBackup& backup : one.backups) add({backup.members});
-  }
-  for (const FoundBackup& backup : model.backups) add({backup.members});
-  if (model.proposal) {
-    const etcd::Plan& plan = *model.proposal->outcome.plan;
-    add({{plan.cluster.survivor}, plan.cluster.removed});
-  }
-  return clusters;
-}
-
-void LearnNames(Model& model) { model.names = ShortNames(NamesByCluster(model)); }
+void LearnNames(Model& model) { model.names = ShortNames(NamesByCluster(model, model.proposal)); }
 
 // The operator should first see that the disks are better than a backup.
 Effects GoOnToRestore(Model& model) {
   const Verdict verdict = model.assessment.verdict;
   if (verdict == Verdict::kInterrupted) return {};
   if (model.examined.size() == 1 || verdict == Verdict::kNoData) return OpenRestore(model);
-  if (model.chosen().has_data()) {
+  const std::optional<Proposal>& proposal = model.chosen().proposal;
+  if (model.chosen().has_data() &&
+      !(proposal && proposal->change.source.kind() == session::Source::Kind::kRestore)) {
     model.notice = {Text(fmt::format("A restore is not advised: {} still has etcd data, and every "
                                      "write since the backup would be lost.",
                                      model.chosen().place.Name()),
@@ -136,7 +116,7 @@ Effects GoOnToRestore(Model& model) {
 
 Effects ArriveAtSituation(Model& model, std::vector<Examined> all) {
   for (const Examined& examined : all) {
-    if (!examined.status) Log(model, ErrorLines(examined.status.error()).front().text);
+    if (!examined.status) Log(model, "Error: " + examined.status.error().message);
     if (examined.is_locked()) model.unlocked.erase(examined.place.luks_uuid);
   }
   if (const Error* const error = FindUnlockError(model, all)) return RefuseSecret(model, *error);
@@ -167,7 +147,7 @@ Effects ArriveAtPlan(Model& model, Finished finished) {
     const Error& error = finished.status.error();
     const bool lacks_setting = error.code == "no-name" || error.code == "no-peer-url";
     if (lacks_setting && model.screen != Screen::kSettings) (void)Open(model, Screen::kSettings);
-    if (error.code == "own-data-only") {
+    if (error.code == session::kOwnDataOnly) {
       if (model.screen == Screen::kSettings) (void)GoBack(model);
       model.is_key_restricted = true;
       model.spots.erase(model.screen);
@@ -179,7 +159,8 @@ Effects ArriveAtPlan(Model& model, Finished finished) {
     model.notice = {Text("With these settings there is nothing to do.", Style::kGood)};
     return {};
   }
-  model.proposal = MakeProposal(model.form.request.change, std::move(finished.outcome));
+  model.proposal =
+      guide::MakeProposal(model.form.request.change, std::move(finished.outcome), model.form.base);
   LearnNames(model);
   return AskToConfirm(model, Purpose::kRescue);
 }
@@ -225,7 +206,7 @@ Effects ArriveAfterSealing(Model& model, const Status& status) {
 
 std::set<std::string> KnownNames(const Model& model) {
   std::set<std::string> names;
-  for (std::set<std::string>& cluster : NamesByCluster(model)) names.merge(cluster);
+  for (std::set<std::string>& cluster : NamesByCluster(model, model.proposal)) names.merge(cluster);
   return names;
 }
 

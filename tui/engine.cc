@@ -38,19 +38,6 @@ bool WaitForBoot(const std::string& file, const std::stop_token& stop) {
   return true;
 }
 
-void FindIgnoredDisks(Examined& own, const std::vector<Examined>& all, const secret::Secret* secret,
-                      disk::UnlockCache& cache) {
-  for (const Examined& other : all) {
-    if (!own.look.disk || !other.look.disk || !other.is_locked()) continue;
-    const auto reason =
-        session::JudgeUnreadDisk(own.look.disk->found, other.look.disk->found, other.status.error(),
-                                 own.is_locked() ? nullptr : secret, cache);
-    // Beside a disk without data, any locked disk may be the one that is meant.
-    if (reason && (own.has_data() || reason == session::Ignored::kNeverJoined))
-      own.ignored.emplace(other.place.disk, *reason);
-  }
-}
-
 Status SealToTpm(const secret::Secret& secret, const SecretBytes& pin) {
   if (kIsOneFile) return NeedsFullProgram("use a TPM");
   const secret::SecretSources sources = secret::DefaultSources();
@@ -86,7 +73,6 @@ void Engine::Start(Task task) {
         } catch (const std::exception& error) {
           finished_.status = Fail(ErrorFromException(error));
         }
-        read_.reset();
       });
 }
 
@@ -126,86 +112,58 @@ Status Engine::Do(const FindTask& task, session::Observer&) {
   if (task.tpm) finished_.sealed = session::FindSealedSecret();
   finished_.devices = ListBlockDevices();
   ASSIGN_OR_RETURN(finished_.disks, session::FindDisks(task.disks));
-  if (task.disks.empty()) finished_.backups = FindBackups(finished_.disks);
+  guide::AdmitEmptiedDisks(finished_.disks);
+  if (task.disks.empty()) finished_.backups = guide::FindBackups(finished_.disks);
   return {};
 }
 
-// A task may unlock several disks, and a wrong PIN must not cost an attempt for each of them.
-Result<secret::Secret> Engine::ReadOnce(const SecretFrom& from) {
+Result<secret::Secret> Engine::Read(const SecretFrom& from) {
   if (from.tpm && unsealed_) return secret::CopyOf(*unsealed_);
-  if (!read_) read_ = session::ReadSecret(from, finished_.pin_tries);
-  if (!*read_) {
-    // Whatever the reason is, such as a missing file, the disk stays locked.
-    read_->error().kind = ErrorKind::kCannotUnlock;
-    return Fail(read_->error());
-  }
-  if (from.tpm) {
-    unsealed_ = secret::CopyOf(**read_);
+  auto secret = session::ReadSecret(from, finished_.pin_tries);
+  if (secret && from.tpm) {
+    unsealed_ = secret::CopyOf(*secret);
     finished_.has_unsealed = true;
   }
-  return secret::CopyOf(**read_);
+  return secret;
 }
 
-session::Request Engine::MakeRequest(const Place& place, const SecretFrom* secret) {
+guide::DiskAccess Engine::AccessWith(const SecretFrom* secret) {
   session::Request request;
   request.live = live_;
   request.kept_findings = findings_;
   request.journal_directory = journal_directory_;
-  request.data_directory = place.data_directory;
-  if (!place.is_disk()) return request;
   session::DiskRequest& disk = request.disk.emplace();
-  disk.name = place.disk;
-  disk.consent_uuid = place.luks_uuid;
   disk.unlocked = &unlocked_;
-  disk.compares_attached = false;           // The wizard shows the comparison itself.
-  request.change.shows_preparation = true;  // on the Confirm screen
   disk.secret = session::NoSecretKept;
-  if (secret != nullptr) disk.secret = [this, secret] { return ReadOnce(*secret); };
-  return request;
+  if (secret != nullptr) disk.secret = [this, secret] { return Read(*secret); };
+  return guide::DiskAccess(std::move(request));
 }
 
 Status Engine::Do(const ExamineTask& task, session::Observer& observer) {
   if (task.replaces_keys) unlocked_.Clear();
-  const SecretFrom* const secret = task.secret ? &*task.secret : nullptr;
-  std::set<std::string> tried;  // the disks that needed the secret, because no key was cached
-  const auto request_for = [&](const Place& place) {
-    session::Request request = MakeRequest(place, secret);
-    if (!request.disk) return request;
-    request.disk->secret = [&tried, path = place.disk, read = request.disk->secret] {
-      tried.insert(path);
-      return read();
-    };
-    return request;
-  };
   has_several_places_ = task.places.size() > 1;
-  finished_.examined = Examine(task.places, request_for, observer, task.backups);
-  for (Examined& own : finished_.examined) {
-    const bool is_its_secret = tried.contains(own.place.disk) && read_ && *read_;
-    FindIgnoredDisks(own, finished_.examined, is_its_secret ? &**read_ : nullptr, unlocked_);
-  }
+  finished_.examined = AccessWith(task.secret ? &*task.secret : nullptr)
+                           .Examine(task.places, task.backups, observer);
   return {};
 }
 
 Status Engine::Do(const RunTask& task, session::Observer& observer) {
-  session::Request request = MakeRequest(task.place, task.secret ? &*task.secret : nullptr);
+  guide::DiskAccess access = AccessWith(task.secret ? &*task.secret : nullptr);
+  session::Request request = access.MakeRequest(task.place);
   request.reads_keys = has_several_places_;
   request.command = task.command;
-  request.change = task.change;
-  request.change.shows_preparation = task.place.is_disk();
-  if (task.base) {
-    return RunOnBase(request, MakeRequest(*task.base, nullptr), observer, finished_.outcome);
-  }
-  return session::Run(request, observer, finished_.outcome);
+  return access.Run(std::move(request), task.change, task.base, observer, finished_.outcome);
 }
 
 Status Engine::Do(const SealTask& task, session::Observer& observer) {
-  ASSIGN_OR_RETURN(const secret::Secret secret, ReadOnce(task.secret));
+  guide::DiskAccess access = AccessWith(&task.secret);
+  ASSIGN_OR_RETURN(const secret::Secret secret, access.ReadSecret());
   const auto* const passphrase = std::get_if<secret::Passphrase>(&secret);
   if (passphrase != nullptr && passphrase->instead) return Fail(*passphrase->instead);
   // A mistyped secret would otherwise be noticed only in the outage.
   Status unlocks;
   for (const Place& place : task.disks) {
-    session::Request request = MakeRequest(place, &task.secret);
+    session::Request request = access.MakeRequest(place);
     request.disk->unlocked = nullptr;
     request.command = session::Command::kReadOnlyTask;
     request.look = [](const datadir::Target&) {

@@ -8,15 +8,18 @@
 #include <stop_token>
 
 #include "rescue/common/base/base.h"
+#include "rescue/repair/guide/disk_access.h"
 #include "rescue/repair/session/auxiliary_disk.h"
 #include "rescue/repair/session/open_file.h"
 #include "rescue/repair/session/pipeline.h"
 #include "rescue/repair/session/secret_source.h"
 #include "rescue/repair/session/worker.h"
-#include "tui/examine.h"
 
 namespace rescue::tui {
 
+using guide::Examined;
+using guide::FoundBackup;
+using guide::Place;
 using session::SecretFrom;
 
 // Returns the names of the kernel's disks and partitions, without those that we set up ourselves.
@@ -101,8 +104,8 @@ class Engine {
   Status Do(const RunTask& task, session::Observer& observer);
   Status Do(const SealTask& task, session::Observer& observer);
   Status Do(const SaveTask& task, session::Observer& observer);
-  session::Request MakeRequest(const Place& place, const SecretFrom* secret);
-  Result<secret::Secret> ReadOnce(const SecretFrom& from);
+  guide::DiskAccess AccessWith(const SecretFrom* secret);
+  Result<secret::Secret> Read(const SecretFrom& from);
 
   const session::LiveNode* live_;
   std::string journal_directory_;
@@ -110,7 +113,6 @@ class Engine {
   // These are the worker's while its task runs.
   disk::UnlockCache unlocked_;
   std::shared_ptr<session::KeptFindings> findings_ = std::make_shared<session::KeptFindings>();
-  std::optional<Result<secret::Secret>> read_;  // by the running task
   std::optional<secret::Secret> unsealed_;
   Finished finished_;
   bool has_several_places_ = false;  // A backup is then compared with all of them.

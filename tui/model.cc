@@ -1,6 +1,5 @@
 #include "tui/model.h"
 
-#include "rescue/repair/report/image_hints.h"
 #include "tui/screens.h"
 
 namespace rescue::tui {
@@ -90,18 +89,9 @@ Effects OpenOverlay(Model& model, Overlay overlay) {
   return {};
 }
 
-// The rescue image has no shell in which an error's own hint could be followed.
 void UseImageHints(Finished& finished) {
-  const auto replace = [](Error& error) { error = report::ForRescueImage(std::move(error)); };
-  const auto replace_in = [&](session::Outcome& outcome) {
-    if (outcome.disk && outcome.disk->found.unwritable) replace(*outcome.disk->found.unwritable);
-  };
-  if (!finished.status) replace(finished.status.error());
-  replace_in(finished.outcome);
-  for (Examined& examined : finished.examined) {
-    if (!examined.status) replace(examined.status.error());
-    if (examined.proposal) replace_in(examined.proposal->outcome);
-  }
+  guide::UseImageHints(finished.status, &finished.outcome);
+  guide::UseImageHints(finished.examined);
 }
 
 }  // namespace
@@ -238,7 +228,10 @@ Effects Hear(Model& model, Report report) {
   auto& finished = std::get<Finished>(report);
   if (model.setup.appliance) UseImageHints(finished);
   if (!finished.status) {
-    for (const auto& line : ErrorLines(finished.status.error())) Log(model, line.text);
+    const Error& error = finished.status.error();
+    Log(model, "Error: " + error.message);
+    const std::vector<Line> lines = ErrorLines(error);
+    for (const Line& line : std::span(lines).subspan(1)) Log(model, line.text);
   }
   work.running = false;
   work.stage.reset();

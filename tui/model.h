@@ -11,15 +11,17 @@
 #include "rescue/common/base/activity.h"
 #include "rescue/common/base/base.h"
 #include "rescue/common/base/rescue_image.h"
+#include "rescue/repair/guide/situation.h"
 #include "rescue/unlock/secret/age.h"
 #include "rescue/unlock/secret/prompt.h"
-#include "tui/assessment.h"
 #include "tui/engine.h"
 #include "tui/keyboard.h"
 #include "tui/view.h"
-#include "tui/wording.h"
 
 namespace rescue::tui {
+
+using guide::Proposal;
+using guide::Verdict;
 
 enum class Screen {
   // The five steps of a rescue.
@@ -62,7 +64,8 @@ struct PlanForm {
   session::Request request;
   std::map<std::string, std::string> typed;
   bool restores_backup = false;
-  std::optional<std::size_t> alternative;  // its position in the advice
+  std::optional<Place> base;  // as in Proposal
+  std::string title;          // of the repair that was chosen, if one was
 };
 
 enum class TaskKind { kFind, kExamine, kPlan, kApply, kUndo, kSeal, kSave };
@@ -105,7 +108,7 @@ enum class SecretStep { kSecret, kPath, kPin, kNewPin, kRepeatPin };
 // What the Secret and Confirm screens are shown for.
 enum class Purpose { kRescue, kUndo, kSeal };
 
-struct Model {
+struct Model : guide::Situation {
   Setup setup;
   Screen screen = Screen::kDisks;
   std::vector<Screen> history;  // where Back leads, the nearest last
@@ -123,11 +126,8 @@ struct Model {
 
   // Disks
   std::optional<std::set<std::string>> devices;  // at the last scan
-  bool has_new_devices = false;                  // since then
-  std::vector<FoundBackup> backups;
   bool wants_backup = false;  // "Restore a backup" was chosen before the disks were examined
-  std::vector<disk::FoundDisk> disks;
-  std::vector<bool> marks;                    // of disks, or of data directories
+  std::vector<bool> marks;    // of disks, or of data directories
   std::optional<Result<std::string>> sealed;  // where a secret is that the TPM may give away
   // Secret
   SecretStep step = SecretStep::kSecret;
@@ -148,14 +148,11 @@ struct Model {
   std::set<std::string> unlocked;  // the LUKS UUIDs whose keys the engine has
   bool is_unsealed = false;        // the engine has the secret from the TPM
   bool is_tpm_spent = false;       // it had it, and the TPM releases it once per boot
-  bool is_key_restricted =
-      false;  // it was sealed without a PIN, and a restore was refused for that
+  bool is_key_restricted = false;  // it was sealed without a PIN, and a repair was refused for that
+  bool has_tpm_refused = false;    // for another reason than the PIN
   SecretFrom to_seal;
   SecretBytes new_pin;
   // What happened
-  std::vector<Examined> examined;
-  Preference preference;
-  Assessment assessment;
   ShortNames names;
   // Settings, Confirm
   PlanForm form;
@@ -173,9 +170,6 @@ struct Model {
   int page = 10;
   int body_rows = 0;
   bool has_clipboard = true;  // that console can copy and paste
-
-  // The disk that is to be rescued. There is one from the screen "What happened" on.
-  const Examined& chosen() const { return examined[assessment.chosen]; }
 };
 
 // ---- what is to be done ----

@@ -81,7 +81,14 @@ void SayDetails(const Model& model, Page& page) {
     page.Say(FromReport(report::Details(outcome), is_safe_to_boot));
   };
   if (model.screen == Screen::kDone) return say(ResultToShow(model));
-  if (model.screen == Screen::kConfirm) return say(model.proposal->outcome);
+  if (model.screen == Screen::kConfirm) {
+    const etcd::PlanFacts& facts = model.proposal->outcome.plan->facts;
+    if (!facts.loss.none()) {
+      page.Say(FromReport(report::LossDetails(facts)));
+      page.Say("");
+    }
+    return say(model.proposal->outcome);
+  }
   if (model.screen == Screen::kDisks) {
     for (const disk::FoundDisk& disk : model.disks) page.Say(disk::Describe(disk));
     if (model.disks.empty()) page.Say("No disk is attached.");
@@ -90,6 +97,8 @@ void SayDetails(const Model& model, Page& page) {
   for (const Examined& examined : model.examined) {
     page.Say(examined.place.Name(), Style::kStrong);
     if (!examined.status) page.Say(ErrorLines(examined.status.error()));
+    for (const guide::RefusedWay& way : examined.refused)
+      page.Say(Labelled("refused", way.reason.message));
     say(examined.proposal ? examined.proposal->outcome : examined.look);
     page.Say("");
   }
@@ -144,7 +153,7 @@ Page WorkPage(const Model& model) {
       work.kind, {"Disks", "Examining", "Planning", "Writing", "Undoing", "Sealing", "Saving"});
   page.Say(work.what, Style::kStrong);
   Gauge gauge;
-  gauge.text = "Working";
+  gauge.text = work.activity ? Capitalized(std::string(work.activity->name)) : view.title;
   if (work.shows_activity()) {
     gauge.done = work.activity->done;
     gauge.total = work.activity->total;

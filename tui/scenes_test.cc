@@ -2,8 +2,8 @@
 
 #include "rescue/advice/node/node_testing.h"
 #include "rescue/live/local/this_node.h"
+#include "rescue/repair/guide/member_variants_testing.h"
 #include "rescue/unlock/secret/age_testing.h"
-#include "tui/member_variants_testing.h"
 #include "tui/steps_testing.h"
 
 namespace rescue::tui::testing {
@@ -160,7 +160,7 @@ std::string Story::DirectoryOf(const Place& place) {
   if (std::filesystem::exists(members / name)) return members / name;
   // Beside a member with a similar name, it would count as a copy that was set aside.
   const std::filesystem::path variant = members / "variants" / name / "etcd";
-  if (!std::filesystem::exists(variant)) MakeVariant(name, variant);
+  if (!std::filesystem::exists(variant)) guide::testing::MakeVariant(name, variant);
   return variant;
 }
 
@@ -180,7 +180,7 @@ Finished Story::Find(const FindTask& task) const {
     finished.disks.push_back(PlainDisk(path, "no etcd data found"));
     finished.disks.back().inside.label = "BACKUP";
     const auto files = RealFileSystem::OpenRoot(SharedMembers());
-    for (const FoundBackup& backup : FindBackupsIn(**files, path)) {
+    for (const FoundBackup& backup : guide::FindBackupsIn(**files, path)) {
       const bool is_left_out = attached_[i] == "backup" && backup.path.starts_with("/staging");
       if (backup.path.ends_with(kSnapshot) && !is_left_out) finished.backups.push_back(backup);
     }
@@ -202,7 +202,7 @@ Finished Story::Examine(const ExamineTask& task) {
       return request;
     };
     Silent silent;
-    seen[key] = tui::Examine(task.places, request_for, silent);
+    seen[key] = guide::Examine(task.places, request_for, silent);
   }
   Finished finished;
   finished.examined = seen[key];
@@ -238,7 +238,7 @@ Finished Story::Run(const RunTask& task) {
     session::Request base;
     base.live = live::ThisNode();
     base.data_directory = DirectoryOf(*task.base);
-    finished.status = RunOnBase(request, base, silent, finished.outcome);
+    finished.status = guide::RunOnBase(request, base, silent, finished.outcome);
   } else {
     finished.status = session::Run(request, silent, finished.outcome);
   }

@@ -2,6 +2,8 @@
 #pragma once
 
 #include "rescue/common/base/base.h"
+#include "rescue/repair/guide/proposal_text.h"
+#include "rescue/repair/guide/situation_text.h"
 #include "tui/model.h"
 
 namespace rescue::tui {
@@ -27,6 +29,10 @@ struct Page {
   }
   // The next item that is added has the focus at first. Otherwise the first one has it.
   void FocusNext() { view.focus = view.items(); }
+  void Say(guide::Description description) {
+    Say(std::move(description.body));
+    std::ranges::move(description.notice, std::back_inserter(view.notice));
+  }
   void Say(Line line) { view.body.push_back(std::move(line)); }
   void Say(std::vector<Line> lines) { std::ranges::move(lines, std::back_inserter(view.body)); }
   void Say(std::string text, Style style = Style::kPlain) { Say(Text(std::move(text), style)); }
@@ -43,8 +49,6 @@ Page SettingsPage(const Model& model);
 Page RestoreTargetPage(const Model& model);
 Page BackupsPage(const Model& model);
 Page MorePage(const Model& model);
-// The part of SituationPage for Verdict::kStartMajority.
-void ShowMajority(const Model& model, Page& page);
 // While a task runs, whatever the screen.
 Page WorkPage(const Model& model);
 // `below` is the page that the overlay covers.
@@ -81,27 +85,12 @@ Effects ExamineMarked(Model& model, std::optional<SecretFrom> secret, std::strin
 std::vector<disk::FoundDisk> OtherDisks(const Model& model);
 // The path of such a disk, and what it is.
 std::string DescribeOtherDisk(const disk::FoundDisk& disk);
-// Appends the disk's LUN and serial number to `name`, or else its UUID, or else what
-// distinguishes it from its copies. A directory has none of these.
-std::string WithIdentity(const Model& model, const std::string& name, const Place& place);
-// The same for its path.
-std::string DescribePlace(const Model& model, const Place& place);
-// Returns the other disks with this disk's UUID. Which of them is the original is not known.
-std::vector<const disk::FoundDisk*> CopiesOf(const Model& model, const Place& place);
-// Returns why the chosen disk cannot be written and what to do about it; empty if it can.
-std::vector<Line> ReadOnlyLines(const Model& model);
-// One line for each disk that may have etcd data and was not compared.
-std::vector<std::string> LeftOut(const Model& model);
-// The disks among those that the operator has not set aside: they are locked, unreadable or new.
-std::vector<etcd::Copy> UnreadDisks(const Model& model);
-// One line for each disk that the operator has set aside, or that belongs to another cluster.
-std::vector<std::string> SetAside(const Model& model);
-// What this repair gives up on the other disks, including the unread ones.
-std::vector<std::string> LossesBeside(const Model& model, const session::Outcome& outcome);
 
 // ---- secrets ----
 
 Effects AskForSecret(Model& model, Purpose purpose);
+// The disks are examined again with that secret, in place of one that was sealed without a PIN.
+Effects AskForMasterSecret(Model& model);
 void WipeSecret(Model& model);
 // Whether more lines of the input are to come, because it is unfinished JSON or age armor.
 bool AwaitsMoreLines(const Model& model);
@@ -124,8 +113,8 @@ Effects ShowSituation(Model& model);
 std::set<std::string> KnownNames(const Model& model);
 // Shows the backups, but first asks for the disk to restore onto if there are several.
 Effects OpenRestore(Model& model);
-// "recover cp-1 as a single-member cluster"
-std::string DescribeRepair(const Proposal& proposal);
+// Settings that start from this request.
+PlanForm FormFor(session::ChangeRequest change);
 // Plans and rehearses model.form, and then shows the Confirm screen.
 Effects StartPlanning(Model& model);
 // Shows the Confirm screen: for model.proposal, for an undo, or for sealing.
@@ -135,8 +124,6 @@ Effects Undo(Model& model, std::optional<SecretFrom> secret);
 bool CanUndo(const Model& model);
 // The result of the last apply or undo, as the details and the saved report show it.
 session::Outcome ResultToShow(const Model& model);
-// The verdict on whether the node boots from the disk; empty if its rules are not known.
-std::vector<Line> BootLines(const session::Outcome& outcome);
 
 template <typename... E>
 Effects With(E&&... effects) {

@@ -6,21 +6,20 @@
 namespace rescue::tui {
 namespace {
 
-void BeginRestore(Model& model, std::string from) {
-  model.form = {};
-  model.form.restores_backup = true;
-  session::ChangeRequest& change = model.form.request.change;
-  change.source.SetName(std::move(from));
-  change.options.strategy = etcd::Strategy::kRestore;
-  // The Confirm screen states the loss, and asks for its acceptance.
-  change.options.accept_loss = true;
+Effects ChooseBackup(Model& model, const std::string& from) {
+  const auto source = session::Source::Restore(from);
+  model.form = FormFor(ChangeToRestore(model.chosen(), source));
+  const std::optional<Proposal>& planned = model.chosen().proposal;
+  if (!planned || planned->change.source != source) return StartPlanning(model);
+  model.proposal = planned;
+  return AskToConfirm(model, Purpose::kRescue);
 }
 
 Choice DescribeBackup(const FoundBackup& backup, bool names_member, bool is_stranger) {
   Choice choice{fmt::format("{} on {}", Printable(backup.path), backup.disk)};
   choice.details = {
-      Text(fmt::format("{} made {}, {}", backup.is_directory ? "newest snapshot" : "snapshot",
-                       FormatTime(backup.made, "%F %H:%M UTC"), FormatSize(backup.size)))};
+      Text(fmt::format("{} {}, {}", backup.is_directory ? "newest snapshot" : "snapshot",
+                       guide::DescribeTime(backup.made, backup.by_file), FormatSize(backup.size)))};
   if (!names_member || backup.members.empty()) return choice;
   const std::string member =
       causes::NameOf(std::ranges::min(backup.members, {}, &raftlog::Member::name));
@@ -28,18 +27,6 @@ Choice DescribeBackup(const FoundBackup& backup, bool names_member, bool is_stra
                                ? Text("from another cluster, which has " + member, Style::kWarn)
                                : Text("from the cluster of " + member));
   return choice;
-}
-
-// Returns the positions of the disks that could take a backup, the emptied ones first.
-std::vector<std::size_t> RestoreTargets(const Model& model) {
-  std::vector<std::size_t> targets;
-  for (std::size_t i = 0; i < model.examined.size(); ++i) {
-    const Examined& one = model.examined[i];
-    if (!one.is_locked() && !one.is_interrupted()) targets.push_back(i);
-  }
-  std::ranges::stable_partition(targets,
-                                [&](std::size_t i) { return model.examined[i].is_empty(); });
-  return targets;
 }
 
 Choice DescribeTarget(const Model& model, const Examined& target) {
@@ -51,14 +38,6 @@ Choice DescribeTarget(const Model& model, const Examined& target) {
                                                              : causes::NameOf(target.member)),
                                              Style::kWarn)};
   return choice;
-}
-
-// The disks are examined again with that secret, and the restore goes on from there.
-Effects AskForMasterSecret(Model& model) {
-  Jump(model, Screen::kDisks, {});
-  model.unlocked.clear();
-  model.wants_backup = true;
-  return AskForSecret(model, Purpose::kRescue);
 }
 
 }  // namespace
@@ -90,18 +69,8 @@ Page RestoreTargetPage(const Model& model) {
 Page BackupsPage(const Model& model) {
   Page page = Blank(model);
   const Examined& chosen = model.chosen();
-  std::vector<FoundBackup> backups = chosen.backups;
-  for (const FoundBackup& other : model.backups) {
-    if (!compat::Contains(backups, other)) backups.push_back(other);
-  }
-  const auto is_stranger = [&](const FoundBackup& backup) {
-    return session::AreStrangers(chosen.known_to_node, backup.members);
-  };
-
-  std::ranges::stable_partition(backups, std::not_fn(is_stranger));
-  const bool has_strangers = std::ranges::any_of(backups, is_stranger);
-  const bool has_no_default =
-      has_strangers || !chosen.has_latest_backup || AreOfSeveralClusters(backups);
+  const auto [backups, doubt] = ListBackups(chosen, model.backups);
+  const bool has_no_default = !doubt.empty();
   page.Say(fmt::format("The backup is restored onto {}. The existing files are kept.",
                        chosen.place.Name()));
   if (backups.empty() && UsesDisks(model)) {
@@ -110,26 +79,26 @@ Page BackupsPage(const Model& model) {
         "first screen, where it appears.",
         Style::kWarn);
   }
-  if (has_no_default) {
-    page.Say(has_strangers ? "A backup lists only members that are unknown to this node."
-                           : "These backups may belong to different clusters.",
-             Style::kWarn);
-  }
+  if (has_no_default) page.Say(doubt, Style::kWarn);
   page.view.question = "Which backup do you want to restore?";
-  if (model.is_key_restricted) page.Add(Choice{"Enter the master secret"}, AskForMasterSecret);
+  if (model.is_key_restricted || NeedsMasterSecret(model)) {
+    page.Add(Choice{"Enter the master secret"}, [](Model& m) {
+      m.wants_backup = true;
+      return AskForMasterSecret(m);
+    });
+  }
   // It comes first, so that the list is in sight however long it is.
   if (has_no_default) AddLeave(model, page, ", and restore nothing");
   for (const FoundBackup& backup : backups) {
     const std::string from = backup.From(chosen.place.disk);
-    page.Add(DescribeBackup(backup, has_no_default, is_stranger(backup)), [from](Model& m) {
-      BeginRestore(m, from);
-      return StartPlanning(m);
-    });
+    page.Add(DescribeBackup(backup, has_no_default, chosen.IsStranger(backup)),
+             [from](Model& m) { return ChooseBackup(m, from); });
   }
   page.Add(Choice{backups.empty() ? "Type the location of a backup"
                                   : "Type another location, or change settings"},
            [](Model& m) {
-             if (!m.form.restores_backup) BeginRestore(m, "");
+             if (!m.form.restores_backup)
+               m.form = FormFor(ChangeToRestore(m.chosen(), session::Source::Restore("")));
              return Open(m, Screen::kSettings);
            });
   return page;

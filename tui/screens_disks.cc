@@ -28,45 +28,6 @@ std::string Headline(const disk::FoundDisk& disk) {
   return text;
 }
 
-// What the operator's platform knows a disk by: its LUN and serial number, or else its UUID.
-std::string IdentifyDisk(const disk::FoundDisk& disk) {
-  if (!disk.serial.empty()) {
-    return fmt::format("{}{}serial {}", disk.slot, disk.slot.empty() ? "" : ", ", disk.serial);
-  }
-  return disk.slot.empty() ? "UUID " + disk.inside.uuid : disk.slot;
-}
-
-const disk::FoundDisk* DiskAt(const Model& model, const std::string& path) {
-  const auto disk = std::ranges::find(model.disks, path, &disk::FoundDisk::path);
-  return disk == model.disks.end() ? nullptr : &*disk;
-}
-
-bool IsReadOnlyDisk(const Model& model, const Place& place) {
-  const disk::FoundDisk* const disk = DiskAt(model, place.disk);
-  return disk != nullptr && disk->read_only;
-}
-
-// Returns "the newest copy" or "the oldest copy" if the comparison has shown that, or else nothing.
-std::string_view AgeAmongCopies(const Model& model, const Place& place) {
-  const Assessment& assessment = model.assessment;
-  const auto find = [&](const std::string& path) {
-    return std::ranges::find(assessment.cluster, path,
-                             [&](std::size_t i) { return model.examined[i].place.disk; });
-  };
-  const auto own = find(place.disk);
-  bool is_newest = true;
-  bool is_oldest = true;
-  for (const disk::FoundDisk* const copy : CopiesOf(model, place)) {
-    const auto other = find(copy->path);
-    if (own == assessment.cluster.end() || other == assessment.cluster.end()) return {};
-    const bool is_ahead = !WritesOnlyOn(assessment, *own, *other).none();
-    const bool is_behind = !WritesOnlyOn(assessment, *other, *own).none();
-    is_newest = is_newest && is_ahead && !is_behind;
-    is_oldest = is_oldest && is_behind && !is_ahead;
-  }
-  return is_newest ? "the newest copy" : is_oldest ? "the oldest copy" : "";
-}
-
 Choice DescribeCandidate(const Model& model, const disk::FoundDisk& disk) {
   Choice choice{Headline(disk)};
   if (disk.has_state_token) {
@@ -81,7 +42,7 @@ Choice DescribeCandidate(const Model& model, const disk::FoundDisk& disk) {
   if (disk.is_emptied) choice.details.push_back(Text(disk.why));
   std::vector<std::string> identity;
   if (!disk.luks_uuid.empty()) identity.push_back("UUID " + disk.luks_uuid);
-  if (!disk.slot.empty() || !disk.serial.empty()) identity.push_back(IdentifyDisk(disk));
+  if (!disk.slot.empty() || !disk.serial.empty()) identity.push_back(guide::IdentifyDisk(disk));
   // They share a row only if that is not wrapped at 80 columns.
   constexpr std::size_t kDetailWidth = 66;
   const std::string joined = fmt::format("{}", fmt::join(identity, ", "));
@@ -103,9 +64,9 @@ Choice DescribeCandidate(const Model& model, const disk::FoundDisk& disk) {
 std::string DescribeOther(const Model& model, const disk::FoundDisk& disk) {
   const auto count = std::ranges::count(model.backups, disk.path, &FoundBackup::disk);
   if (count == 0) return fmt::format("{}: {}", Headline(disk), disk.why);
-  const auto newest = std::ranges::find(model.backups, disk.path, &FoundBackup::disk);
-  return fmt::format("{}: backup {}{}", Headline(disk), Printable(newest->path),
-                     count > 1 ? fmt::format(" and {} older", count - 1) : "");
+  const auto first = std::ranges::find(model.backups, disk.path, &FoundBackup::disk);
+  return fmt::format("{}: backup {}{}", Headline(disk), Printable(first->path),
+                     count > 1 ? fmt::format(" and {} more", count - 1) : "");
 }
 
 void SayOtherDisks(const Model& model, Page& page) {
@@ -178,10 +139,6 @@ void AddRestoreTargets(const Model& model, Page& page) {
   }
 }
 
-std::string NotCompared(std::string_view name, std::string_view reason) {
-  return fmt::format("{} was not compared ({}), and may have newer data", name, reason);
-}
-
 }  // namespace
 
 Page DisksPage(const Model& model) {
@@ -242,16 +199,20 @@ Effects Scan(Model& model) {
 }
 
 Effects ExamineMarked(Model& model, std::optional<SecretFrom> secret, std::string received) {
-  std::vector<Place> places = MarkedPlaces(model);
-  // Of equal copies the first is chosen, so it should be one that can be repaired.
-  std::ranges::stable_partition(places,
-                                [&](const Place& place) { return !IsReadOnlyDisk(model, place); });
+  std::vector<Place> places = WritableFirst(model, MarkedPlaces(model));
+  model.unmarked.clear();
+  for (std::size_t i = 0; i < model.marks.size(); ++i) {
+    if (model.marks[i]) continue;
+    if (UsesDisks(model) && (!model.disks[i].is_candidate || model.disks[i].has_never_joined))
+      continue;
+    model.unmarked.push_back(UsesDisks(model) ? model.disks[i].path
+                                              : model.setup.data_directories[i]);
+  }
   if (!received.empty()) received += ". ";
   received += places.size() > 1 ? "Examining and comparing the data" : "Examining the data";
   // The key from the TPM would otherwise be used again, in place of the secret that was entered.
   const bool replaces_keys =
-      secret && model.wants_backup && std::exchange(model.is_key_restricted, false);
-  if (replaces_keys) model.unlocked.clear();
+      secret && model.unlocked.empty() && std::exchange(model.is_key_restricted, false);
   return Start(model, TaskKind::kExamine, std::move(received),
                ExamineTask{std::move(places), std::move(secret), replaces_keys, model.backups});
 }
@@ -272,99 +233,6 @@ std::string DescribeOtherDisk(const disk::FoundDisk& disk) {
   const std::string& label = disk.inside.label;
   return fmt::format("{} ({}){}", disk.path, disk.content,
                      label.empty() ? "" : fmt::format(" \"{}\"", Printable(label, 20)));
-}
-
-std::string WithIdentity(const Model& model, const std::string& name, const Place& place) {
-  const disk::FoundDisk* const disk = DiskAt(model, place.disk);
-  if (disk == nullptr) return name;
-  std::vector<std::string> twins;
-  for (const disk::FoundDisk* const copy : CopiesOf(model, place)) {
-    if (IdentifyDisk(*copy) == IdentifyDisk(*disk)) twins.push_back(copy->path);
-  }
-  if (twins.empty()) return fmt::format("{} ({})", name, IdentifyDisk(*disk));
-  const std::string_view age = AgeAmongCopies(model, place);
-  return fmt::format("{} ({}{}{}not {} with the same UUID)", name,
-                     name == disk->path ? "" : disk->path + ", ", age, age.empty() ? "" : ", ",
-                     JoinWithAnd(twins, " or "));
-}
-
-std::vector<const disk::FoundDisk*> CopiesOf(const Model& model, const Place& place) {
-  std::vector<const disk::FoundDisk*> copies;
-  const disk::FoundDisk* const disk = DiskAt(model, place.disk);
-  if (disk == nullptr || disk->inside.uuid.empty()) return copies;
-  for (const disk::FoundDisk& other : model.disks) {
-    if (&other != disk && other.is_candidate && other.inside.uuid == disk->inside.uuid) {
-      copies.push_back(&other);
-    }
-  }
-  return copies;
-}
-
-std::vector<Line> ReadOnlyLines(const Model& model) {
-  const Place& place = model.chosen().place;
-  if (!IsReadOnlyDisk(model, place)) return {};
-  return {Text(place.Name() + " is read-only, so it cannot be changed.", Style::kBad),
-          Text("Attach it again as read-write, or attach a writable copy. Then scan again.")};
-}
-
-std::string DescribePlace(const Model& model, const Place& place) {
-  return WithIdentity(model, place.Name(), place);
-}
-
-std::vector<etcd::Copy> UnreadDisks(const Model& model) {
-  std::vector<etcd::Copy> unread;
-  for (const disk::FoundDisk& disk : model.disks) {
-    if (disk.is_candidate || disk.in_use || !session::MayHoldEtcd(disk)) continue;
-    if (disk.inside.kind != disk::ContentKind::kLuks2) continue;
-    unread.push_back(etcd::UnreadableCopy(disk.path, "it cannot be opened"));
-  }
-  for (std::size_t i = 0; i < model.examined.size(); ++i) {
-    const Examined& other = model.examined[i];
-    if (i == model.assessment.chosen || other.has_data() || other.is_empty()) continue;
-    if (model.chosen().ignored.contains(other.place.disk)) continue;
-    const disk::FoundDisk* const disk = DiskAt(model, other.place.disk);
-    if (disk != nullptr && !session::MayHoldEtcd(*disk)) continue;
-    unread.push_back(session::UnreadablePlace(other.place.Name(),
-                                              other.status ? Error() : other.status.error()));
-  }
-  if (model.has_new_devices) {
-    unread.push_back(etcd::UnreadableCopy("a new disk", "it was attached after the scan"));
-  }
-  return unread;
-}
-
-std::vector<std::string> SetAside(const Model& model) {
-  std::vector<std::string> lines;
-  for (std::size_t i = 0; i < model.marks.size(); ++i) {
-    if (model.marks[i] || (UsesDisks(model) && !model.disks[i].is_candidate)) continue;
-    if (UsesDisks(model) && model.disks[i].has_never_joined) continue;
-    lines.push_back(NotCompared(
-        UsesDisks(model) ? model.disks[i].path : model.setup.data_directories[i], "not marked"));
-  }
-  for (std::size_t i = 0; i < model.examined.size(); ++i) {
-    const Examined& other = model.examined[i];
-    if (!other.has_data() || compat::Contains(model.assessment.cluster, i)) continue;
-    lines.push_back(other.place.Name() + " belongs to another cluster, and stays as it is");
-  }
-  for (const auto& [path, reason] : model.chosen().ignored) {
-    if (reason != session::Ignored::kNeverJoined) lines.push_back(Describe(reason, path));
-  }
-  return lines;
-}
-
-std::vector<std::string> LeftOut(const Model& model) {
-  std::vector<std::string> lines = SetAside(model);
-  for (const etcd::Copy& copy : UnreadDisks(model)) {
-    lines.push_back(NotCompared(copy.label, copy.unreadable));
-  }
-  return lines;
-}
-
-std::vector<std::string> LossesBeside(const Model& model, const session::Outcome& outcome) {
-  // With its own WAL on top of the backup, the member keeps its position.
-  const bool keeps_wal = outcome.plan && outcome.plan->wal.carried_entries > 0;
-  return LossesOnOtherDisks(model.examined, model.assessment, UnreadDisks(model),
-                            keeps_wal ? std::nullopt : outcome.backup);
 }
 
 }  // namespace rescue::tui

@@ -43,7 +43,7 @@ bool Applies(const session::Option& option, const PlanForm& form) {
     return false;
   }
   if (option.name == "mark-compacted") return change.options.bump() > 0;
-  if (option.name == "commit" && form.restores_backup) return false;
+  if (option.name == "commit" && (form.restores_backup || change.source.restores())) return false;
   if (option.name == "initial-cluster-token" && change.options.keep_ids) return false;
   return !option.Is(session::Option::kRestoreOnly) ||
          change.options.strategy == etcd::Strategy::kRestore;
@@ -100,7 +100,7 @@ Effects PlanWithSettings(Model& model) {
   const std::vector<Field> fields = SettingsPage(model).view.fields;
   const auto wrong = std::ranges::find_if(fields, [](const Field& f) { return !f.error.empty(); });
   const bool lacks_backup =
-      model.form.restores_backup && model.form.request.change.source.is_own_data();
+      model.form.restores_backup && model.form.request.change.source.name().empty();
   if (wrong == fields.end() && !lacks_backup) return StartPlanning(model);
   model.spots[Screen::kSettings].focus =
       lacks_backup ? 0 : static_cast<int>(wrong - fields.begin());
@@ -119,59 +119,81 @@ std::string DescribeStrategy(const etcd::PlanOptions& options) {
                           : "Use new IDs, so that the old members can never reconnect";
 }
 
-Effects ChooseStrategy(Model& model, std::size_t position) {
-  // Going back and on again keeps what was typed.
-  if (model.form.alternative != position) {
-    const Examined& chosen = model.chosen();
-    model.form = {};
-    model.form.alternative = position;
-    const etcd::Alternative& way = chosen.look.advice->alternatives[position];
-    etcd::PlanOptions& options = model.form.request.change.options;
-    options = session::WithAlarmsCured(way.options, chosen.look);
-    // Its loss is not known yet. The Confirm screen states it, and asks for its acceptance.
-    if (way.error) options.accept_loss = true;
+void AddSettings(Choice choice, session::ChangeRequest change, std::optional<Place> base,
+                 bool is_recommended, Page& page) {
+  PlanForm form = FormFor(std::move(change));
+  form.base = std::move(base);
+  form.title = choice.label;
+  if (is_recommended) {
+    choice.label += " (recommended)";
+    page.FocusNext();
   }
-  return Open(model, Screen::kSettings);
+  page.Add(std::move(choice), [form](Model& m) {
+    // Going back and on again keeps what was typed.
+    if (m.form.title != form.title) m.form = form;
+    return Open(m, Screen::kSettings);
+  });
 }
 
-void AddStrategies(const etcd::Advice& advice, Page& page) {
+// These use only the member's own data.
+void AddStrategies(const Examined& chosen, bool has_better_source, Page& page) {
+  const etcd::Advice& advice = *chosen.look.advice;
+  const std::vector<std::string> in_backups = LossesInBackups(chosen, {});
   for (std::size_t i = 0; i < advice.alternatives.size(); ++i) {
     const etcd::Alternative& way = advice.alternatives[i];
     // The settings can supply what is missing, such as the member's name.
     const bool lacks_input = way.error && way.error->kind == ErrorKind::kUsage;
     Choice choice{.label = DescribeStrategy(way.options),
                   .selectable = way.possible() || lacks_input};
-    if (advice.recommended == i) {
-      choice.label += " (recommended)";
-      page.FocusNext();
-    }
     if (way.error) {
       choice.details = {
           Text((lacks_input ? "" : "not possible: ") + way.error->message, Style::kDim)};
     } else if (!way.facts->loss.none()) {
       choice.details = {Text("loses " + etcd::Describe(way.facts->loss), Style::kWarn)};
+    } else if (!in_backups.empty()) {
+      choice.details = {Text("loses writes that a backup has", Style::kWarn)};
     }
-    page.Add(std::move(choice), [i](Model& m) { return ChooseStrategy(m, i); });
+    session::ChangeRequest change{.options = session::WithAlarmsCured(way.options, chosen.look)};
+    // Its loss is not known yet. The Confirm screen states it, and asks for its acceptance.
+    if (way.error) change.options.accept_loss = true;
+    const bool is_recommended = !has_better_source && advice.recommended == i;
+    if (is_recommended && chosen.proposal) change = chosen.proposal->asked;
+    AddSettings(std::move(choice), std::move(change), std::nullopt, is_recommended, page);
   }
 }
 
 }  // namespace
 
+PlanForm FormFor(session::ChangeRequest change) {
+  PlanForm form;
+  form.restores_backup = change.source.kind() == session::Source::Kind::kRestore;
+  form.request.change = std::move(change);
+  return form;
+}
+
 Effects StartPlanning(Model& model) {
-  session::ChangeRequest& change = model.form.request.change;
-  // This chooses the strategy, or for a backup the revision bump.
-  change.recommend = !model.form.alternative.has_value();
   return Start(model, TaskKind::kPlan, "Planning and rehearsing the repair",
-               RunTask{session::Command::kPlan, model.chosen().place, change, {}});
+               RunTask{session::Command::kPlan,
+                       model.chosen().place,
+                       model.form.request.change,
+                       {},
+                       model.form.base});
 }
 
 Page OptionsPage(const Model& model) {
   Page page = Blank(model);
   const Examined& chosen = model.chosen();
+  const std::optional<Proposal>& proposal = chosen.proposal;
+  const bool has_better_source = proposal && !proposal->change.source.is_own_data();
+  if (has_better_source) {
+    AddSettings({Capitalized(DescribeRepair(*proposal))}, proposal->asked, proposal->base,
+                /*is_recommended=*/true, page);
+  }
   if (chosen.look.advice) {
     page.Say(fmt::format("Each strategy makes {} a single-member cluster. Its settings come next.",
                          causes::NameOf(chosen.member)));
-    AddStrategies(*chosen.look.advice, page);
+    if (has_better_source) page.Say("All but the first use only the member's own data.");
+    AddStrategies(chosen, has_better_source, page);
   }
   page.view.question = "Which repair do you want?";
   for (std::size_t i = 0; i < model.examined.size(); ++i) {
@@ -190,7 +212,8 @@ Page OptionsPage(const Model& model) {
 Page SettingsPage(const Model& model) {
   Page page = Blank(model);
   page.Say(model.form.restores_backup ? "Restore a backup onto " + model.chosen().place.Name()
-                                      : DescribeStrategy(model.form.request.change.options),
+           : model.form.title.empty() ? DescribeStrategy(model.form.request.change.options)
+                                      : model.form.title,
            Style::kStrong);
   std::vector<const session::Option*> options;
   for (const session::Option& option : session::AllOptions()) {

@@ -185,8 +185,11 @@ void AddSources(const Model& model, const disk::FoundDisk* other_kind, Page& pag
   }
   const bool is_sealed = model.sealed && model.sealed->has_value();
   if (is_sealed && model.purpose != Purpose::kSeal && !model.is_tpm_spent) {
-    // It is not the default after it was refused for a restore.
-    if (page.view.focus < 0 && !model.is_key_restricted) page.FocusNext();
+    if (page.view.focus < 0 && !model.is_key_restricted && !model.has_tpm_refused) {
+      page.FocusNext();
+      page.Say("The secret is sealed in this machine's TPM, so you need not enter it.",
+               Style::kStrong);
+    }
     page.Add(Choice{"Use the secret in this machine's TPM"}, [](Model& m) {
       m.spend_last_try = false;
       return UseTpm(m, SecretBytes());
@@ -244,7 +247,7 @@ void AcknowledgeInput(const Model& model, Page& page) {
       Style::kGood);
 }
 
-void SayWhySecretIsNeeded(const Model& model, const disk::FoundDisk* other_kind, Page& page) {
+void SayWhySecretIsNeeded(const Model& model, Page& page) {
   std::vector<std::string> names;
   for (const Place& place : PlacesToUnlock(model)) names.push_back(place.Name());
   if (model.purpose == Purpose::kSeal) {
@@ -255,6 +258,9 @@ void SayWhySecretIsNeeded(const Model& model, const disk::FoundDisk* other_kind,
     page.Say(
         fmt::format("{} {} encrypted.", JoinWithAnd(names), Plural(names.size(), "is", "are")));
   }
+}
+
+void SayHowToEnterIt(const Model& model, const disk::FoundDisk* other_kind, Page& page) {
   if (other_kind == nullptr) {
     if (model.setup.key == nullptr)
       return page.Say("Enter the content of constellation-mastersecret.json, or a disk's key.");
@@ -287,12 +293,13 @@ void SayWhySecretIsNeeded(const Model& model, const disk::FoundDisk* other_kind,
 
 void AskForTheSecret(const Model& model, Page& page) {
   const disk::FoundDisk* const other_kind = OtherKindOfDisk(model);
-  SayWhySecretIsNeeded(model, other_kind, page);
+  SayWhySecretIsNeeded(model, page);
   const bool is_passphrase = other_kind != nullptr && !secret::IsTalosVolume(other_kind->partition);
   page.view.question = is_passphrase ? "What is the disk's passphrase?" : "What is the secret?";
   if (model.tries > 0) page.view.question += fmt::format(" (attempt {} of 3)", model.tries + 1);
   AddHiddenField(model, is_passphrase ? "Passphrase" : "Secret", page);
   AddSources(model, other_kind, page);
+  SayHowToEnterIt(model, other_kind, page);
   page.on_enter = TakeTypedSecret;
   AcknowledgeInput(model, page);
 }
@@ -317,7 +324,7 @@ void AskForPin(const Model& model, Page& page) {
   } else {
     page.Say(model.setup.secure_boot
                  ? "Secure Boot is on, so you may leave the PIN empty. Without a PIN, the sealed "
-                   "secret cannot be used to restore a backup."
+                   "secret cannot use a backup or a second disk, which a corrupt member may need."
                  : "Secure Boot is off, so the secret needs a PIN. Otherwise anyone who boots "
                    "another system on this machine could read it.");
     page.view.question = model.step == SecretStep::kNewPin ? "Choose a PIN to protect the secret."
@@ -350,6 +357,13 @@ Effects AskForSecret(Model& model, Purpose purpose) {
   model.tries = 0;
   (void)Open(model, Screen::kSecret);
   return AskFor(model, SecretStep::kSecret);
+}
+
+Effects AskForMasterSecret(Model& model) {
+  Jump(model, Screen::kDisks, {});
+  model.unlocked.clear();
+  model.is_key_restricted = true;
+  return AskForSecret(model, Purpose::kRescue);
 }
 
 bool IsInputEncrypted(const Model& model) {

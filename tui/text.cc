@@ -133,7 +133,8 @@ std::vector<Line> FromReport(const std::vector<report::AnswerLine>& lines, bool 
     }
     // What continues a warning is part of it.
     if (!line.label.empty()) style = StyleOf(line.label, is_safe_to_boot);
-    result.push_back(Labelled(line.label, line.text.WithoutOptions(), style));
+    std::string text = line.text.WithoutOptions();
+    if (!text.empty()) result.push_back(Labelled(line.label, std::move(text), style));
   }
   return result;
 }

@@ -4,44 +4,19 @@
 
 #include "rescue/common/base/base.h"
 #include "rescue/common/base/text_encoding.h"
+#include "rescue/repair/guide/wording.h"
 #include "rescue/repair/report/lines.h"
 
 namespace rescue::tui {
 
-// What a piece of text is, not how it looks: LookOf has colours and attributes.
-enum class Style : std::uint8_t {
-  kPlain,
-  kStrong,
-  kLabel,
-  kDim,
-  kGood,
-  kWarn,
-  kBad,
-  kBar,    // header and footer
-  kFocus,  // what Enter acts on
-  kField,  // where text can be typed
-  kRule,
-  kCommand,   // to be typed elsewhere; never broken like a sentence
-  kBackdrop,  // around the box
-  kShadow,
-};
-
-inline constexpr int kLabelColumn = 13;  // a report's labels and a blank
-
-// A line of a screen's text before it is wrapped: an optional label in a column of its own.
-struct Line {
-  std::string label;
-  std::string text;
-  Style style = Style::kPlain;
-  int column = 0;  // where the text begins
-};
-
-inline Line Text(std::string text, Style style = Style::kPlain) {
-  return {"", std::move(text), style};
-}
-inline Line Labelled(std::string label, std::string text, Style style = Style::kPlain) {
-  return {std::move(label), std::move(text), style, kLabelColumn};
-}
+using guide::Capitalized;
+using guide::ErrorLines;
+using guide::Labelled;
+using guide::Line;
+using guide::ShortNames;
+using guide::StepLines;
+using guide::Style;
+using guide::Text;
 
 // UTF-8 to cells. Control characters, broken sequences and whatever a terminal might show in no
 // cell or in two become '?': text comes from disks, too.

@@ -149,7 +149,7 @@ Status CountLoss(const FileView& data, const Findings& findings, Plan& plan) {
   WarnOfDoubts(plan);
   if (facts.HasCause(LossCause::Kind::kCorruptDatabase) && !facts.supplied) {
     plan.AddLastingWarning(
-        Offer("even an old backup may reduce this loss[: repair with <--from> BACKUP <--merge> "
+        Offer("[even an old backup may reduce this loss: repair with <--from> BACKUP <--merge> "
               "instead, after an undo if need be]"));
   }
   return {};

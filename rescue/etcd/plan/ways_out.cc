@@ -148,6 +148,7 @@ std::vector<WayOut> RankWays(std::vector<WayOut> ways) {
       only_in_backups[way.source] = parting->second;
   }
   for (WayOut& way : ways) {
+    way.is_best = false;
     way.is_unbounded = !way.facts.loss.has_upper_bound();
     if (way.kind != WayOut::Kind::kRestore) way.only_in_backups = only_in_backups;
   }

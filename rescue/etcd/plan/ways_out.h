@@ -13,7 +13,7 @@ struct WayOut {
   enum class Kind { kMerge, kRepair, kRestore };
 
   Kind kind;
-  std::string source;  // the backup; empty for kRepair
+  std::string source;  // a backup or another member; empty for the member's own data
   PlanFacts facts;
   std::shared_ptr<const KeyIndex> keys = {};  // of its result; null if it is not weighed
 

@@ -51,9 +51,10 @@ void SayBoot(const Outcome& outcome, Lines& lines) {
   for (const auto& why : boot.because) lines.push_back({"WARNING", "NOT SAFE TO BOOT: " + why});
 }
 
-void SayPreparation(const Outcome& outcome, Lines& lines) {
+void SayPreparation(const Outcome& outcome, bool is_written, Lines& lines) {
   if (!outcome.disk) return;
-  std::ranges::move(PreparationLines(outcome.disk->preparation), std::back_inserter(lines));
+  std::ranges::move(PreparationLines(outcome.disk->preparation, is_written),
+                    std::back_inserter(lines));
 }
 
 void SayRefusal(const Outcome& outcome, Lines& lines) {
@@ -221,7 +222,7 @@ void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& nex
     lines.push_back(
         {"", fmt::format("{} is already a single-member cluster: {}.", survivor,
                          prepares ? "only its disk is changed" : "there is nothing to do")});
-    SayPreparation(outcome, lines);
+    SayPreparation(outcome, command == Command::kApply && outcome.closed, lines);
     List(lines, "lost", etcd::DescribeFacts(plan.facts).lost);
     List(lines, "warning", plan.warnings);
     SayCause(outcome, lines);
@@ -249,7 +250,7 @@ void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& nex
   SayRefusal(outcome, lines);
   SaySteps("WARNING", outcome.full_disk, lines);
   std::ranges::move(PlanSummary(outcome), std::back_inserter(lines));
-  SayPreparation(outcome, lines);
+  SayPreparation(outcome, /*is_written=*/false, lines);
   SayWarnings(outcome, warnings, lines);
   SayBoot(outcome, lines);
   SayDoubts(members, lines);
@@ -296,7 +297,7 @@ void AnswerApply(const Outcome& outcome, const NextCommands& next, Lines& lines)
                                           outcome.leads == true ? "; etcd is running again" : "")});
   SayRefusal(outcome, lines);
   std::ranges::move(PromiseLines(outcome), std::back_inserter(lines));
-  SayPreparation(outcome, lines);
+  SayPreparation(outcome, /*is_written=*/true, lines);
   if (const etcd::WayOut* const merge = FindBetterMerge(outcome);
       merge != nullptr && merge->is_best && !outcome.was_shown) {
     lines.push_back({"better", Offer("undo this restore, and repair the member with the same "
@@ -350,7 +351,7 @@ void AnswerInspect(const Outcome& outcome, const NextCommands& next, Lines& line
   List(lines, "corrupt", damage);
   if (damage.empty() && findings.check)
     lines.push_back({"checked", "database structure; " + etcd::DescribeConfirmedValues(findings)});
-  SayPreparation(outcome, lines);
+  SayPreparation(outcome, /*is_written=*/false, lines);
   if (findings.last_written != 0) {
     lines.push_back({"modified", fmt::format("{} (file modification time; copying can reset it)",
                                              FormatTime(findings.last_written))});

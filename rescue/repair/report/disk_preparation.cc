@@ -107,7 +107,7 @@ std::string DescribeWayToMakeRoom(const FullDisk& full) {
       FormatSize(full.disposable_bytes));
 }
 
-std::vector<AnswerLine> PreparationLines(const DiskPreparation& preparation) {
+std::vector<AnswerLine> PreparationLines(const DiskPreparation& preparation, bool is_written) {
   constexpr AnswerLine::Weight kBad = AnswerLine::Weight::kBad;
   std::vector<AnswerLine> lines;
   if (preparation.overwrites_corrupt) {
@@ -119,9 +119,9 @@ std::vector<AnswerLine> PreparationLines(const DiskPreparation& preparation) {
     lines.push_back({"sectors", DescribeCorruption(preparation.corrupt)});
   }
   if (!preparation.deleted.empty()) {
-    lines.push_back({"space", Describe(*preparation.full)});
-    lines.push_back(
-        {"deleted", DescribeDeletion(preparation) + ", which undo does not restore", false, kBad});
+    if (!is_written) lines.push_back({"space", Describe(*preparation.full)});
+    lines.push_back({is_written ? "deleted" : "to delete",
+                     DescribeDeletion(preparation) + ", which undo does not restore", false, kBad});
     if (preparation.is_low_for_kubelet) {
       lines.push_back({"warning",
                        "less than 15 % stays free, so a kubelet would evict pods: make more room "

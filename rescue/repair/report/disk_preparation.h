@@ -62,7 +62,7 @@ std::string Describe(const FullDisk& full);
 std::string DescribeWayToMakeRoom(const FullDisk& full);
 
 // The lines hold before the preparation and after it. Those that need consent have Weight::kBad.
-std::vector<AnswerLine> PreparationLines(const DiskPreparation& preparation);
+std::vector<AnswerLine> PreparationLines(const DiskPreparation& preparation, bool is_written);
 // One line for each deleted file and each corrupt range.
 std::vector<AnswerLine> PreparationDetails(const DiskPreparation& preparation, bool is_written);
 nlohmann::json ToJson(const DiskPreparation& preparation);

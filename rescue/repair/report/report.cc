@@ -206,20 +206,8 @@ void DescribePlan(const Outcome& outcome, std::vector<AnswerLine>& lines) {
   if (plan.cluster.promotes_survivor)
     Row(lines, "promote", "the survivor was a learner and becomes a voting member");
   for (const auto& edit : plan.edits) Row(lines, "edit", "{}", edit::Describe(edit));
-  const etcd::PlanText text = etcd::DescribeFacts(plan.facts);
   List(lines, "kept", etcd::ListKept(plan));
-  List(lines, "lost", text.lost);
-  List(lines, plan.facts.loses_data() ? "lost" : "because", text.lost_details);
-  List(lines, "may return", text.may_return);
-  List(lines, "at risk", text.at_risk);
-  for (const etcd::Harm harm : etcd::kHarms) {
-    for (const auto& [key, its_harm] : plan.facts.affected_keys.names) {
-      if (its_harm != harm) continue;
-      const bool may_return =
-          plan.facts.may_return_keys() && plan.facts.affected_keys.may_be_deleted.contains(key);
-      Row(lines, "key", "{}: {}", may_return ? "may return" : Name(harm), Escaped(key));
-    }
-  }
+  std::ranges::move(LossDetails(plan.facts), std::back_inserter(lines));
   List(lines, "warning", plan.warnings);
 }
 
@@ -395,6 +383,24 @@ Outcome AfterFailure(Outcome outcome) {
     outcome.disk->boot = {};
   for (Outcome& other : outcome.others) other = AfterFailure(std::move(other));
   return outcome;
+}
+
+std::vector<AnswerLine> LossDetails(const etcd::PlanFacts& facts) {
+  const etcd::PlanText text = etcd::DescribeFacts(facts);
+  std::vector<AnswerLine> lines;
+  List(lines, "lost", text.lost);
+  List(lines, facts.loses_data() ? "lost" : "because", text.lost_details);
+  List(lines, "may return", text.may_return);
+  List(lines, "at risk", text.at_risk);
+  for (const etcd::Harm harm : etcd::kHarms) {
+    for (const auto& [key, its_harm] : facts.affected_keys.names) {
+      if (its_harm != harm) continue;
+      const bool may_return =
+          facts.may_return_keys() && facts.affected_keys.may_be_deleted.contains(key);
+      Row(lines, "key", "{}: {}", may_return ? "may return" : Name(harm), Escaped(key));
+    }
+  }
+  return lines;
 }
 
 std::vector<AnswerLine> Details(const Outcome& outcome) {

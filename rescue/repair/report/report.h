@@ -28,6 +28,8 @@ Outcome AfterFailure(Outcome outcome);
 // The full report, as values and in columns.
 std::vector<AnswerLine> Details(const Outcome& outcome);
 TextLines ToText(const Outcome& outcome);
+// Its part about what is lost or in doubt, with every key.
+std::vector<AnswerLine> LossDetails(const etcd::PlanFacts& facts);
 // "error: ...", and the hint below.
 TextLines ToText(const Error& error);
 

@@ -1,1 +1,1 @@
-rescue_library(rpc DEPENDS lib_unattended)
+rescue_library(rpc DEPENDS lib_guide lib_unattended)

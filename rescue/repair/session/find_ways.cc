@@ -19,6 +19,13 @@ etcd::WayOut UncomparedRestore(const backup::Source& source) {
   return way;
 }
 
+Error DamageOf(const backup::Source& source) {
+  return {ErrorKind::kDataDamaged, "snapshot-damaged",
+          fmt::format("{} was made from a corrupt database: {}", source.base_path,
+                      source.damage.evidence),
+          "use an older backup"};
+}
+
 class WayFinder {
  public:
   WayFinder(const datadir::Target& target, const etcd::Findings& old)
@@ -43,7 +50,7 @@ class WayFinder {
   Status AddBackup(const backup::Source& source, bool is_older) {
     if (source.damage.is_fatal) {
       (void)AddMerge(source, /*differs=*/false);
-      return {};
+      return Fail(DamageOf(source));
     }
     etcd::PlanOptions options;
     options.token = "etcd-rescue";
@@ -56,6 +63,15 @@ class WayFinder {
     if (restore) return AddRestore(source, *restore, is_older);
     ways_.emplace_back(UncomparedRestore(source)).is_superseded = is_older;
     return Fail(restore.error());
+  }
+
+  Status AddMember(const std::string& name, const FileView& member) {
+    etcd::InspectOptions options{.progress = {}, .node = old_.node, .earlier = &old_};
+    options.supplement = {name, Printable(name, 200),
+                          [&] { return member.Open(etcd::kBackendPath); }};
+    ASSIGN_OR_RETURN(const etcd::Findings merged, etcd::Inspect(*target_.data, options));
+    RETURN_IF_ERROR(AddMerged(name, merged));
+    return {};
   }
 
   Status AddRestore(const backup::Source& source, const backup::RestorePlan& restore,
@@ -130,6 +146,11 @@ class WayFinder {
         const etcd::Findings merged,
         InspectWithBackup(*target_.data, {.progress = {}, .node = old_.node, .earlier = &old_},
                           source));
+    return AddMerged(source.label, merged);
+  }
+
+  Result<std::uint64_t> AddMerged(const std::string& label, const etcd::Findings& merged) {
+    const etcd::DatabaseLoss& alone = old_.recovery.loss;
     const auto& use = merged.recovery.supplement;
     const etcd::DatabaseLoss& rest = merged.recovery.loss;
     if (!use) return 0;
@@ -144,7 +165,7 @@ class WayFinder {
     if (!helps) return use->conflicts;
     ASSIGN_OR_RETURN(auto way, PlanRepair(merged));
     if (way && way->facts.supplied) {
-      ways_.push_back({kMerge, source.label, std::move(way->facts), keys});
+      ways_.push_back({kMerge, label, std::move(way->facts), keys});
     }
     return use->conflicts;
   }
@@ -171,20 +192,31 @@ class WayFinder {
 };
 
 Result<std::vector<etcd::WayOut>> FindWays(const datadir::Target& target, const etcd::Findings* old,
-                                           std::vector<backup::Source>& backups) {
+                                           OtherSources& sources) {
+  std::vector<backup::Source>& backups = sources.backups;
   const bool has_latest = backup::PutLatestFirst(backups);
   std::vector<etcd::WayOut> ways;
   auto next = backups.begin();
   if (old != nullptr) {
     WayFinder finder(target, *old);
     RETURN_IF_ERROR(finder.AddRepair());
+    for (const auto& [name, member] : sources.members) {
+      const Status added = finder.AddMember(name, *member);
+      if (!added && sources.refuse) sources.refuse(Source::Merge(name), added.error());
+    }
     for (std::size_t usable = 0; next != backups.end() && usable < kMaxComparedBackups &&
                                  (usable == 0 || finder.is_lossy());
          ++next) {
-      ASSIGN_OR_RETURN(*next, backup::FindSoundSource(*target.data, *old, *next));
-      if (old->backend) next->moment.keys = backup::ReadKeys(*next);
-      const Status added = finder.AddBackup(*next, has_latest && usable > 0);
-      if (!added && IsReadError(added.error())) return Fail(added.error());
+      auto sound = backup::FindSoundSource(*target.data, *old, *next);
+      if (sound) *next = *sound;
+      if (sound && old->backend) next->moment.keys = backup::ReadKeys(*next);
+      const Status added =
+          sound ? finder.AddBackup(*next, has_latest && usable > 0) : Fail(sound.error());
+      if (!added && sources.refuse) {
+        sources.refuse(Source::Restore(next->label), added.error());
+      } else if (!added && (!sound || IsReadError(added.error()))) {
+        return Fail(added.error());
+      }
       if (!next->damage.is_fatal) ++usable;
     }
     ways = std::move(finder).Finish();
@@ -197,10 +229,7 @@ Result<std::vector<etcd::WayOut>> FindWays(const datadir::Target& target, const 
 
 // The listing has verified only the checksums.
 void CorrectListing(const backup::Source& sound, BackupListing& listing) {
-  const Error damage(ErrorKind::kDataDamaged, "snapshot-damaged",
-                     fmt::format("{} was made from a corrupt database: {}", sound.base_path,
-                                 sound.damage.evidence),
-                     "use an older backup");
+  const Error damage = DamageOf(sound);
   std::ranges::copy(sound.avoided, std::back_inserter(listing.notes));
   if (!sound.damage.evidence.empty()) listing.notes.push_back(damage.message);
   if (sound.damage.is_fatal && !listing.obstacle) listing.obstacle = damage;
@@ -222,9 +251,8 @@ void CorrectListing(const backup::Source& sound, BackupListing& listing) {
 }  // namespace
 
 Result<std::vector<etcd::WayOut>> FindWaysOut(const datadir::Target& target,
-                                              const etcd::Findings* old,
-                                              std::vector<backup::Source> backups) {
-  return FindWays(target, old, backups);
+                                              const etcd::Findings* old, OtherSources sources) {
+  return FindWays(target, old, sources);
 }
 
 Result<std::vector<etcd::WayOut>> FindWaysOut(const datadir::Target& target,
@@ -233,8 +261,8 @@ Result<std::vector<etcd::WayOut>> FindWaysOut(const datadir::Target& target,
   if (listing.newest.revision == 0) return FindWaysOut(target, old, {});
   backup::SourceOptions content;
   if (listing.obstacle) content.to_revision = listing.newest.revision;
-  std::vector<backup::Source> sources(1);
-  backup::Source& source = sources.front();
+  OtherSources sources;
+  backup::Source& source = sources.backups.emplace_back();
   ASSIGN_OR_RETURN(source,
                    backup::OpenSource(backups.files(), backups.path(), backups.label(), content));
   auto ways = FindWays(target, old, sources);

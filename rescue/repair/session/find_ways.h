@@ -8,11 +8,17 @@
 
 namespace rescue::session {
 
+struct OtherSources {
+  std::vector<backup::Source> backups;
+  std::map<std::string, const FileView*> members;  // open data directories by name, for a merge
+  // Is told why a source gives no way. If it is set, an unreadable source does not end the search.
+  std::function<void(Source, Error)> refuse;
+};
+
 // `old` describes the target's member, and is null if it has none. Of the backups, the latest one is
 // compared with it, and older ones only while every way has a loss.
 Result<std::vector<etcd::WayOut>> FindWaysOut(const datadir::Target& target,
-                                              const etcd::Findings* old,
-                                              std::vector<backup::Source> backups);
+                                              const etcd::Findings* old, OtherSources sources);
 
 // The same for one file or store, as far as the listing has found it restorable. The listing
 // gets a note about each damaged snapshot.

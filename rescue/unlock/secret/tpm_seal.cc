@@ -272,7 +272,7 @@ std::unexpected<Error> WrongPin(const Tpm& tpm) {
                  fmt::format("the PIN is wrong; {} of {} {} left before the TPM locks",
                              state.tries_left(), Plural(state.allowed, "# attempt", "# attempts"),
                              Plural(state.tries_left(), "is", "are")),
-                 ForgetText(state));
+                 state.tries_left() == 0 ? ForgetText(state) : "check the PIN, and try again");
 }
 
 // What a refusal of TPM2_Unseal means after all that was checked before.

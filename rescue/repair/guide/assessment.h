@@ -3,9 +3,9 @@
 // etcd::Compare and causes::PlanCluster. Pure.
 #pragma once
 
-#include "tui/examine.h"
+#include "rescue/repair/guide/examine.h"
 
-namespace rescue::tui {
+namespace rescue::guide {
 
 enum class Verdict {
   kRepair,           // the proposal of the chosen disk is the cure
@@ -59,4 +59,4 @@ std::vector<std::string> LossesOnOtherDisks(const std::vector<Examined>& all,
                                             std::vector<etcd::Copy> unread,
                                             const std::optional<backup::Moment>& restored);
 
-}  // namespace rescue::tui
+}  // namespace rescue::guide

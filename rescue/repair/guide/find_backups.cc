@@ -1,10 +1,10 @@
-#include "tui/find_backups.h"
+#include "rescue/repair/guide/find_backups.h"
 
 #include "rescue/etcd/backup/store.h"
 #include "rescue/repair/session/auxiliary_disk.h"
 #include "rescue/repair/session/open_backups.h"
 
-namespace rescue::tui {
+namespace rescue::guide {
 namespace {
 
 // Reading the start of every file on a node's disk would take minutes.
@@ -41,9 +41,11 @@ void AddBackups(const FileView& files, const std::string& root, const std::strin
     });
     for (const backup::StoreObject& object : store.objects) {
       if (object.is_loose && !has_deltas) {
-        found.push_back({disk, "/" + object.path, object.name.created, object.size});
+        found.push_back(
+            {disk, "/" + object.path, object.name.created, object.size, object.by_file});
         continue;
       }
+      if (object.name.created > directory.made) directory.by_file = object.by_file;
       directory.made = std::max(directory.made, object.name.created);
       directory.size += object.size;
     }
@@ -117,4 +119,4 @@ bool AreOfSeveralClusters(const std::vector<FoundBackup>& backups) {
   });
 }
 
-}  // namespace rescue::tui
+}  // namespace rescue::guide

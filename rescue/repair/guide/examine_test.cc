@@ -1,12 +1,12 @@
-#include "tui/examine.h"
+#include "rescue/repair/guide/examine.h"
 
 #include <catch2/catch_test_macros.hpp>
 
 #include "rescue/live/local/this_node.h"
+#include "rescue/repair/guide/member_variants_testing.h"
 #include "tests/support/fixtures.h"
-#include "tui/member_variants_testing.h"
 
-namespace rescue::tui {
+namespace rescue::guide {
 namespace {
 
 TEST_CASE("TheWizardOrdersBackupsByContentAndProposesOneThatLosesLess") {
@@ -64,4 +64,4 @@ TEST_CASE("TheWizardOrdersBackupsByContentAndProposesOneThatLosesLess") {
 }
 
 }  // namespace
-}  // namespace rescue::tui
+}  // namespace rescue::guide

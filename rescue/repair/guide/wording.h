@@ -2,9 +2,9 @@
 #pragma once
 
 #include "rescue/common/base/base.h"
-#include "tui/text.h"
+#include "rescue/repair/guide/line.h"
 
-namespace rescue::tui {
+namespace rescue::guide {
 
 // Short forms of member names, which stay distinct:
 // "constell-f2332c74-control-plane000001" becomes "control-plane000001".
@@ -26,12 +26,19 @@ class ShortNames {
 // The image has no command line, so the wizard never offers an option.
 std::vector<std::string> WithoutOptions(const std::vector<Prose>& texts);
 
-// The message, and what to do about it.
-std::vector<Line> ErrorLines(const Error& error);
+// Whether the TPM keeps its secret whatever the PIN is, so that asking it again is of no use.
+bool IsRefusalOfTpm(const Error& error);
+// Returns the error without hashes, and without options in its hint.
+Error ForPeople(Error error);
+// Its message, and what to do about it.
+std::vector<Line> ErrorLines(const Error& original);
 
 // Each command stands on a line of its own. Several items are numbered.
 std::vector<Line> StepLines(const std::vector<Steps>& items);
 
+// "made 2026-11-21 08:55 UTC". A file's own time may be that of a copy, so it is called "modified".
+std::string DescribeTime(std::int64_t time, bool is_file_time);
+
 std::string Capitalized(std::string text);
 
-}  // namespace rescue::tui
+}  // namespace rescue::guide

@@ -1,3 +1,6 @@
+// Members that are derived from the recorded ones in tests/fixtures/wizard. For tests only.
+#pragma once
+
 #include <catch2/catch_test_macros.hpp>
 
 #include "rescue/common/base/proto.h"
@@ -5,16 +8,15 @@
 #include "rescue/live/local/this_node.h"
 #include "rescue/repair/session/pipeline.h"
 #include "tests/support/fixtures.h"
-#include "tui/member_variants_testing.h"
 
-namespace rescue::tui::testing {
-namespace {
+namespace rescue::guide::testing {
 
 namespace fs = std::filesystem;
 
 // Replaces the WAL by a changed copy of it.
-void RewriteWal(const fs::path& directory,
-                const std::function<void(const etcd::Findings&, raftlog::FreshLog&)>& change) {
+inline void RewriteWal(
+    const fs::path& directory,
+    const std::function<void(const etcd::Findings&, raftlog::FreshLog&)>& change) {
   const auto files = RealFileSystem::OpenRoot(directory).value();
   const etcd::Findings findings = etcd::Inspect(*files).value();
   const raftlog::Log& log = *findings.log;
@@ -33,7 +35,7 @@ void RewriteWal(const fs::path& directory,
                                   raftlog::EncodeFreshLog(fresh).value());
 }
 
-void PurgeWal(const fs::path& directory, std::uint64_t first) {
+inline void PurgeWal(const fs::path& directory, std::uint64_t first) {
   RewriteWal(directory, [&](const etcd::Findings&, raftlog::FreshLog& fresh) {
     std::erase_if(fresh.entries, [&](const raftlog::Entry& entry) { return entry.index < first; });
     fresh.mark.emplace().index = first - 1;
@@ -42,7 +44,7 @@ void PurgeWal(const fs::path& directory, std::uint64_t first) {
 }
 
 // Zeroes the page that has one of the first writes.
-void DestroyOldPage(const fs::path& directory) {
+inline void DestroyOldPage(const fs::path& directory) {
   constexpr std::size_t kPageSize = 4096;
   const fs::path path = directory / etcd::kBackendPath;
   Bytes database = rescue::testing::ReadFileBytes(path);
@@ -54,7 +56,7 @@ void DestroyOldPage(const fs::path& directory) {
 }
 
 // Gives the data to the member whose name has this ending.
-void GiveToMember(const fs::path& directory, std::string_view ending) {
+inline void GiveToMember(const fs::path& directory, std::string_view ending) {
   RewriteWal(directory, [&](const etcd::Findings& findings, raftlog::FreshLog& fresh) {
     for (const raftlog::Member& member : findings.backend->members) {
       if (member.name.ends_with(ending)) fresh.metadata.node_id = member.id;
@@ -62,7 +64,7 @@ void GiveToMember(const fs::path& directory, std::string_view ending) {
   });
 }
 
-void AppendWrites(const etcd::Findings&, raftlog::FreshLog& fresh) {
+inline void AppendWrites(const etcd::Findings&, raftlog::FreshLog& fresh) {
   for (int i = 0; i < 3; ++i) {
     std::string put;
     ProtoWriter(put).add_bytes(1, fmt::format("after-the-rescue-{}", i));
@@ -74,7 +76,7 @@ void AppendWrites(const etcd::Findings&, raftlog::FreshLog& fresh) {
   fresh.last_state->commit = fresh.entries.back().index;
 }
 
-void RescueByMistake(const fs::path& directory) {
+inline void RescueByMistake(const fs::path& directory) {
   session::Request request;
   request.live = live::ThisNode();
   request.command = session::Command::kApply;
@@ -85,16 +87,24 @@ void RescueByMistake(const fs::path& directory) {
 }
 
 // Erases the journal's last record, as a reset just before the end of the write does.
-void UnfinishJournal(const fs::path& directory) {
+inline void UnfinishJournal(const fs::path& directory) {
   const fs::path path = directory.string() + ".etcd-rescue/0001.journal";
   Bytes journal = rescue::testing::ReadFileBytes(path);
   std::ranges::fill(std::span(journal).subspan(AsText(journal).rfind("DONE")), std::byte{0});
   rescue::testing::WriteFileBytes(path, journal);
 }
 
-}  // namespace
-
-void MakeVariant(const std::string& name, const fs::path& directory) {
+// Creates a data directory. The variants are:
+//
+//   newer-corrupt           a page of its database is destroyed, and its WAL lacks the first writes
+//   newer-corrupt-gap       the same, and its WAL begins after the end of the older member's
+//   newer-interrupted       a rescue of it was cut short while it was writing
+//   third                   the third member, which has all writes of the newer one
+//   older-around-newer      the older member, with a newer copy of its own in member.bak
+//   older-beside-newer      the same, with that copy in etcd.bak beside the data directory
+//   older-rescued           the older member after a mistaken rescue
+//   older-rescued-and-used  the same, with 3 writes since
+inline void MakeVariant(const std::string& name, const fs::path& directory) {
   const fs::path unpacked = directory.string() + ".unpacked";
   fs::create_directories(unpacked);
   rescue::testing::UnpackArchive(rescue::testing::FixturePath("wizard/members.tar.xz"), unpacked);
@@ -122,4 +132,4 @@ void MakeVariant(const std::string& name, const fs::path& directory) {
   }
 }
 
-}  // namespace rescue::tui::testing
+}  // namespace rescue::guide::testing

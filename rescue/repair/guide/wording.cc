@@ -1,10 +1,10 @@
-#include "tui/wording.h"
+#include "rescue/repair/guide/wording.h"
 
 #include <cctype>
 
 #include "rescue/common/base/step_list.h"
 
-namespace rescue::tui {
+namespace rescue::guide {
 namespace {
 
 constexpr std::size_t kNone = std::string_view::npos;
@@ -70,6 +70,29 @@ NameForms ShortenTogether(const std::set<std::string>& names) {
   }
   for (const std::string& name : names) forms[name] = name;
   return forms;
+}
+
+// ---- errors ----
+
+struct TpmRefusal {
+  std::string_view code;  // or its beginning; the first row that fits applies
+  std::string_view reason;
+  std::string_view way;
+};
+constexpr TpmRefusal kTpmRefusals[] = {
+    {"tpm-other-image", "it was sealed for an image with another signing key",
+     "or boot that image"},
+    {"tpm-pcr-11", "it was already used in this boot, or the image was modified",
+     "or reboot this VM with the unmodified image"},
+    {"tpm-pcr-", "the VM's boot settings have changed",
+     "or boot with the Secure Boot keys, kernel arguments and credentials that it was sealed with"},
+    {"tpm-cleared", "the TPM was cleared", "and seal it again later"},
+    {"tpm-other", "it was sealed to another TPM", "and seal it again later"}};
+
+const TpmRefusal* FindTpmRefusal(const Error& error) {
+  const auto* const found = std::ranges::find_if(
+      kTpmRefusals, [&](const TpmRefusal& row) { return error.code.starts_with(row.code); });
+  return found == std::end(kTpmRefusals) ? nullptr : found;
 }
 
 // ---- steps ----
@@ -151,17 +174,31 @@ std::vector<std::string> WithoutOptions(const std::vector<Prose>& texts) {
   std::vector<std::string> plain;
   plain.reserve(texts.size());
   for (const Prose& text : texts) plain.push_back(text.WithoutOptions());
+  std::erase(plain, "");
   return plain;
 }
 
-std::vector<Line> ErrorLines(const Error& error) {
+bool IsRefusalOfTpm(const Error& error) { return FindTpmRefusal(error) != nullptr; }
+
+Error ForPeople(Error error) {
+  error.hint = error.hint.WithoutOptions();
+  if (const TpmRefusal* const refusal = FindTpmRefusal(error)) {
+    error.message = fmt::format("the TPM does not release the secret: {}", refusal->reason);
+    error.hint = fmt::format("provide the secret yourself, {}", refusal->way);
+  }
+  if (error.code == "snapshot-hash-mismatch")
+    error.message = "the snapshot does not match its checksum";
+  return error;
+}
+
+std::vector<Line> ErrorLines(const Error& original) {
+  const Error error = ForPeople(original);
   std::vector<Line> lines = {Text("Error: " + error.message, Style::kBad)};
   if (!error.steps.empty()) {
     std::ranges::move(StepLines({error.steps}), std::back_inserter(lines));
     return lines;
   }
-  const std::string hint = error.hint.WithoutOptions();
-  if (!hint.empty()) lines.push_back(Text(Capitalized(hint) + "."));
+  if (!error.hint.empty()) lines.push_back(Text(Capitalized(error.hint) + "."));
   return lines;
 }
 
@@ -171,6 +208,10 @@ std::vector<Line> StepLines(const std::vector<Steps>& items) {
     AddSteps(items[i], items.size() > 1 ? fmt::format("{}.", i + 1) : "", lines);
   }
   return lines;
+}
+
+std::string DescribeTime(std::int64_t time, bool is_file_time) {
+  return (is_file_time ? "file modified " : "made ") + FormatTime(time, "%F %H:%M UTC");
 }
 
 std::string Capitalized(std::string text) {
@@ -183,4 +224,4 @@ std::string Capitalized(std::string text) {
   return text;
 }
 
-}  // namespace rescue::tui
+}  // namespace rescue::guide

@@ -1,9 +1,9 @@
-#include "tui/assessment.h"
+#include "rescue/repair/guide/assessment.h"
 
 #include "rescue/advice/causes/cluster_plan.h"
 #include "rescue/advice/causes/names.h"
 
-namespace rescue::tui {
+namespace rescue::guide {
 namespace {
 
 using Positions = std::vector<std::size_t>;
@@ -198,4 +198,4 @@ std::vector<std::string> LossesOnOtherDisks(const std::vector<Examined>& all,
                   : session::KeepCopy(all[assessment.chosen].data, std::move(others)).lines;
 }
 
-}  // namespace rescue::tui
+}  // namespace rescue::guide

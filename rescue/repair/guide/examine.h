@@ -3,13 +3,13 @@
 #pragma once
 
 #include "rescue/common/base/base.h"
+#include "rescue/repair/guide/find_backups.h"
 #include "rescue/repair/session/attached_disks.h"
 #include "rescue/repair/session/guided_repair.h"
 #include "rescue/repair/session/member_copy.h"
 #include "rescue/repair/session/pipeline.h"
-#include "tui/find_backups.h"
 
-namespace rescue::tui {
+namespace rescue::guide {
 
 // One data directory, or one disk.
 struct Place {
@@ -28,16 +28,27 @@ struct Place {
 struct Proposal {
   session::Outcome outcome;
   session::ChangeRequest change;
-  std::optional<Place> base = {};  // whose intact database replaces the member's corrupt one
+  std::optional<Place> base = {};     // the other member, if that is the source
+  session::ChangeRequest asked = {};  // before the plan has filled in the defaults
 };
 // `outcome` must have a plan, which was made for `asked`.
-Proposal MakeProposal(const session::ChangeRequest& asked, session::Outcome outcome);
+Proposal MakeProposal(const session::ChangeRequest& asked, session::Outcome outcome,
+                      std::optional<Place> base = {});
+
+struct RefusedWay {
+  session::Source source;
+  Error reason;
+
+  bool needs_master_secret() const { return reason.code == session::kOwnDataOnly; }
+};
 
 struct Examined : session::MemberCopy {
   Place place;
-  session::Outcome look;  // with the diagnosis and the advice
-  Status status;          // an error says why there is no proposal
-  std::optional<Proposal> proposal;
+  session::Outcome look;             // with the diagnosis and the advice
+  Status status;                     // an error says why its own data gives no proposal
+  std::optional<Proposal> proposal;  // also for an emptied disk, if one backup is the obvious one
+  std::vector<etcd::WayOut> ways;    // best first; empty without another source
+  std::vector<RefusedWay> refused;
   session::MemberList known_to_node;  // also if the disk has no data
   std::vector<FoundBackup> backups;   // on the disk itself and on the others, best first
   bool has_latest_backup = true;      // Otherwise their contents do not show which one that is.
@@ -61,12 +72,26 @@ struct Examined : session::MemberCopy {
   const edit::JournalInfo* last_rescue() const;
   // A rescue was cut short while it was writing, and has to be undone before anything else.
   bool is_interrupted() const;
+  bool IsStranger(const FoundBackup& backup) const {
+    return session::AreStrangers(known_to_node, backup.members);
+  }
+  // Returns null if that way was not ranked.
+  const etcd::WayOut* FindWay(const session::Source& source) const;
 };
+
+struct BackupList {
+  std::vector<FoundBackup> backups;  // best first
+  std::string doubt;                 // why the first one is not the default; empty if it is
+};
+BackupList ListBackups(const Examined& examined, const std::vector<FoundBackup>& attached);
+// Returns a line for each backup with writes that a repair from this source gives up.
+std::vector<std::string> LossesInBackups(const Examined& examined, const session::Source& source);
+session::ChangeRequest ChangeToRestore(const Examined& examined, session::Source source);
 
 // Returns a request that names the place and can unlock it.
 using RequestFor = std::function<session::Request(const Place&)>;
 
-// Runs the request while `base` is open, and restores from the database that is there.
+// Runs the request while `base` is open, which is its source.
 Status RunOnBase(session::Request request, session::Request base, session::Observer& observer,
                  session::Outcome& outcome);
 
@@ -76,4 +101,11 @@ std::vector<Examined> Examine(const std::vector<Place>& places, const RequestFor
                               session::Observer& observer,
                               const std::vector<FoundBackup>& backups = {});
 
-}  // namespace rescue::tui
+// Returns null if a disk was unlocked.
+const Error* WhyAllAreLocked(const std::vector<Examined>& all);
+
+// The rescue image has no shell in which an error's own hint could be followed.
+void UseImageHints(Status& status, session::Outcome* outcome);
+void UseImageHints(std::vector<Examined>& all);
+
+}  // namespace rescue::guide

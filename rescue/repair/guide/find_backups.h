@@ -6,13 +6,14 @@
 #include "rescue/repair/session/known_members.h"
 #include "rescue/unlock/disk/find.h"
 
-namespace rescue::tui {
+namespace rescue::guide {
 
 struct FoundBackup {
   std::string disk;       // its path
   std::string path;       // on that disk, beginning with a slash
   std::int64_t made = 0;  // seconds since 1970
   std::uint64_t size = 0;
+  bool by_file = false;              // `made` is only the time at which the file was modified.
   bool is_directory = false;         // of full and delta snapshots
   session::MemberList members = {};  // empty if they are not known
 
@@ -34,4 +35,4 @@ std::vector<FoundBackup> FindBackupsOnNode(const FileView& files, const std::str
 // Whether two of them have no member in common, by ID or by name.
 bool AreOfSeveralClusters(const std::vector<FoundBackup>& backups);
 
-}  // namespace rescue::tui
+}  // namespace rescue::guide

@@ -1,4 +1,4 @@
-#include "tui/wording.h"
+#include "rescue/repair/guide/wording.h"
 
 #include <catch2/catch_test_macros.hpp>
 
@@ -8,7 +8,7 @@
 #include "rescue/repair/report/report.h"
 #include "rescue/repair/report/stored_steps.h"
 
-namespace rescue::tui {
+namespace rescue::guide {
 namespace {
 
 TEST_CASE("ShortNamesStayDistinct") {
@@ -77,4 +77,4 @@ TEST_CASE("TheStepsOfAKeptReportLookAsTheyDidAfterTheRescue") {
 }
 
 }  // namespace
-}  // namespace rescue::tui
+}  // namespace rescue::guide

@@ -1,0 +1,1 @@
+rescue_library(guide DEPENDS lib_session TEST_DEPENDS lib_local)
