@@ -2,6 +2,7 @@
 
 #include <poll.h>
 
+#include "rescue/repair/guide/result_text.h"
 #include "rescue/repair/report/report.h"
 
 namespace rescue::tui {
@@ -10,6 +11,39 @@ namespace {
 constexpr std::int64_t kClientBeatMilliseconds = 5000;
 // A console that takes no byte for this long does not delay the power-off any further.
 constexpr int kLastRecordMilliseconds = 10000;
+
+// Its notice has the result, and its body the next steps.
+guide::Description DescribeJob(const unattended::JobEnd& end) {
+  const session::Outcome& outcome = end.outcome;
+  const std::string ended =
+      fmt::format("The program's job ended with exit code {}", end.exit_code());
+  guide::Description description;
+  if (!end.status) {
+    description.notice = ErrorLines(end.status.error());
+    description.notice.insert(description.notice.begin(),
+                              Text(ended + (end.began_writing ? ", after it had begun to write."
+                                                              : ", and changed no disk.")));
+    return description;
+  }
+  if (!outcome.applied || !outcome.disk) {
+    description.notice = {Text(ended + ": " + end.text, Style::kGood)};
+    return description;
+  }
+  const etcd::Plan& plan = *outcome.plan;
+  description = guide::DescribeResult(outcome, "on " + outcome.disk->found.path,
+                                      plan.facts.leaves_other_data());
+  if (!plan.facts.loss.none())
+    description.notice.push_back(Text("Lost: " + etcd::SummarizeLoss(plan.facts), Style::kWarn));
+  for (const std::string& warning : end.warnings)
+    description.notice.push_back(Text("Warning: " + warning, Style::kWarn));
+  std::set<std::string> members = {plan.cluster.survivor.name};
+  for (const raftlog::Member& member : plan.cluster.removed) members.insert(member.name);
+  const ShortNames names(std::vector{members});
+  for (Line& line : description.body) {
+    if (line.style != Style::kCommand) line.text = names.In(line.text);
+  }
+  return description;
+}
 
 }  // namespace
 
@@ -35,10 +69,9 @@ rpc::Hooks ClientSession::WithDisplay(rpc::Hooks hooks) {
     has_changed_ = true;
   };
   hooks.show_end = [this](const unattended::JobEnd& end) {
-    result_ = {Text(
-        fmt::format("The program's job ended with exit code {}: {}", end.exit_code(), end.text),
-        end.status ? Style::kGood : Style::kBad)};
-    summary_ = report::Format(unattended::SummaryLines(end));
+    guide::Description description = DescribeJob(end);
+    result_ = std::move(description.notice);
+    summary_ = std::move(description.body);
     has_written_ = has_written_ || end.began_writing;
     has_changed_ = true;
   };
@@ -104,7 +137,7 @@ View ClientSession::Show(bool asks_takeover, bool is_brief) const {
   }
   view.body.insert(view.body.end(), result_.begin(), result_.end());
   if (!is_brief) {
-    for (const std::string& line : summary_) view.body.push_back(Text(line));
+    view.body.insert(view.body.end(), summary_.begin(), summary_.end());
   }
   if (asks_takeover) {
     view.notice = {Text("The program loses control, and its keys are wiped from memory.")};

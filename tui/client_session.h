@@ -40,7 +40,7 @@ class ClientSession {
   View Show(bool asks_takeover, bool is_brief) const;
   // The result of the last job in one line, and with its next steps. Empty without a job.
   const std::vector<Line>& result() const { return result_; }
-  const std::vector<std::string>& summary() const { return summary_; }
+  const std::vector<Line>& summary() const { return summary_; }
 
  private:
   rpc::Hooks WithDisplay(rpc::Hooks hooks);
@@ -51,7 +51,7 @@ class ClientSession {
   bool has_changed_ = true;
   std::string activity_;
   std::vector<Line> result_;
-  std::vector<std::string> summary_;
+  std::vector<Line> summary_;
   std::atomic<bool> has_used_tpm_ = false;  // set by the service's worker
   rpc::Service service_;                    // last: its hooks use all of the above
 };

@@ -112,8 +112,8 @@ Status Engine::Do(const FindTask& task, session::Observer&) {
   if (task.tpm) finished_.sealed = session::FindSealedSecret();
   finished_.devices = ListBlockDevices();
   ASSIGN_OR_RETURN(finished_.disks, session::FindDisks(task.disks));
-  guide::AdmitEmptiedDisks(finished_.disks);
   if (task.disks.empty()) finished_.backups = guide::FindBackups(finished_.disks);
+  guide::AdmitEmptiedDisks(finished_.disks);
   return {};
 }
 

@@ -469,7 +469,7 @@ class Wizard {
     client_->End();
     client_result_ = client_->result();
     for (const Line& line : client_result_) Log(model_, line.text);
-    for (const std::string& line : client_->summary()) Log(model_, line);
+    for (const Line& line : client_->summary()) Log(model_, line.text);
     model_.is_tpm_spent = model_.is_tpm_spent || client_->has_used_tpm();
     model_.has_written = model_.has_written || client_->has_written();
     token_ = rpc::NewConsoleToken();

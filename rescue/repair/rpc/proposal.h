@@ -1,5 +1,5 @@
-// The member "proposal" of the response to `plan`, with which a client guides a person as the wizard
-// does (PROTOCOL.md, "Applying a reviewed plan"). Pure.
+// The member "proposal" of the response to `plan`, which released clients use to guide a person
+// (PROTOCOL.md, "Applying a reviewed plan"). Newer ones use examination.h. Pure.
 #pragma once
 
 #include <nlohmann/json.hpp>

@@ -27,6 +27,7 @@ struct Method {
 constexpr Method kMethods[] = {{"diagnose", Command::kDiagnose, JobUse::kLook},
                                {"inspect", Command::kInspect, JobUse::kLook},
                                {"plan", Command::kPlan, JobUse::kLook},
+                               {"examine", Command::kPlan, JobUse::kLook},
                                {"verify", Command::kVerify, JobUse::kLook},
                                {"undo", Command::kUndo, JobUse::kChange},
                                {"run", Command::kApply, JobUse::kChange},
@@ -82,6 +83,13 @@ std::unexpected<RpcError> BadParams(const std::string& reason) {
                                  "see rescue/repair/rpc/PROTOCOL.md"});
 }
 
+// Whether the parameters are only these, besides the secret.
+bool HasOnly(const json& params, std::initializer_list<std::string_view> names) {
+  std::size_t known = params.count("secret") + params.count("version");
+  for (const std::string_view name : names) known += params.count(name);
+  return known == params.size();
+}
+
 // Reads the secret that a call brought, as often as its work asks.
 std::function<Result<secret::Secret>()> Giver(SecretBytes text, bool passphrase, bool seals) {
   return [text = std::make_shared<const SecretBytes>(std::move(text)), passphrase,
@@ -112,9 +120,11 @@ void Service::HandleRecord(Record record) {
                        Outbox::Kind::kAnswer);
   }
   // A client that may have missed the answer sends the same record again. Only a read-only call is
-  // executed again, so that it sees the disks as they are now.
+  // executed again, so that it sees the disks as they are now. A second examination would
+  // replace the proposals of the first, whose answer may still be on its way.
   const bool is_retry = !call->id.is_null() && call->mark == mark_;
-  if (is_retry && (running_ || IsExecutedOnce(method_) || !outbox_.empty())) {
+  if (is_retry &&
+      (running_ || IsExecutedOnce(method_) || method_ == "examine" || !outbox_.empty())) {
     is_awaited_ = true;
     if (!running_) outbox_.Put(answer_, Outbox::Kind::kAnswer);
     return;
@@ -231,6 +241,7 @@ json Service::State() const {
                 {"job", job_},
                 {"job_open", job_open_},
                 {"appliance", hooks_.appliance},
+                {"examines", true},
                 {"recipient", key == nullptr ? json() : json(key->recipient())}};
   if (hooks_.shares_console) state["shared_console"] = true;
   if (!running_) return state;
@@ -287,7 +298,7 @@ std::expected<Service::Work, RpcError> Service::Prepare(Call& call, bool is_retr
         kMethodNotFound,
         {ErrorKind::kUsage, "no-such-method",
          "cannot call " + Printable(call.method, 40) + ": method not found",
-         "use find, diagnose, inspect, plan, verify, run, undo, status, cancel or power"});
+         "use find, examine, diagnose, inspect, plan, verify, run, undo, status, cancel or power"});
   }
   const json secret_is = call.params.value("secret-is", json("master-secret"));
   if (secret_is != "master-secret" && secret_is != "passphrase") {
@@ -295,6 +306,14 @@ std::expected<Service::Work, RpcError> Service::Prepare(Call& call, bool is_retr
   }
   call.params.erase("secret-is");
   call.params.emplace("version", 1);
+  const bool examines = call.method == "examine";
+  if (examines && !HasOnly(call.params, {})) return BadParams("examine takes only the secret");
+  if (call.method == "run" && call.params.contains("proposal")) {
+    if (auto selected = SelectProposal(call); !selected)
+      return std::unexpected(std::move(selected).error());
+  } else if (examines || report::WritesData(method->command)) {
+    examination_.reset();
+  }
   auto job = unattended::ReadJob(call.params, method->use);
   if (!job) return Refuse(kInvalidParams, job.error());
   if (hooks_.shares_console) {
@@ -310,7 +329,7 @@ std::expected<Service::Work, RpcError> Service::Prepare(Call& call, bool is_retr
   }
   const bool unlocks = call.method == "unlock";
   // Only clients of version 2 give a secret to another method, and they say everything each time.
-  if (call.secret && !unlocks) ForgetSteps();
+  if ((call.secret && !unlocks) || examines) ForgetSteps();
   // A key that is kept would hide that this secret is wrong.
   if (unlocks && !is_retry) unlocked_.Clear();
   if (said_ && !unlocks && (method->is_step || steps_)) TakeOver(*said_, call.params, *job);
@@ -345,10 +364,33 @@ std::expected<Service::Work, RpcError> Service::Prepare(Call& call, bool is_retr
            "ends";
   };
   request.change.recommend = method->command == Command::kPlan && !call.params.contains("strategy");
-  return Work(
-      [this, job = *std::move(job), is_job = call.method == "run"](session::Observer& observer) {
-        return is_job ? DoJob(job, observer) : Do(job.request, observer);
-      });
+  return Work([this, job = *std::move(job), examines,
+               is_job = call.method == "run"](session::Observer& observer) {
+    if (examines) return Examine(job.request, observer);
+    return is_job ? DoJob(job, observer) : Do(job.request, observer);
+  });
+}
+
+std::expected<void, RpcError> Service::SelectProposal(Call& call) {
+  const json fingerprint = call.params["proposal"];
+  call.params.erase("proposal");
+  if (!fingerprint.is_string() ||
+      fingerprint.get<std::string>().size() != 2 * sizeof(Sha256Digest)) {
+    return BadParams("proposal: must be a fingerprint as returned by examine");
+  }
+  if (!HasOnly(call.params, {"consent", "at-end", "at-failure"})) {
+    return BadParams("proposal: allows only consent, secret, at-end and at-failure beside it");
+  }
+  if (examination_ && examination_->Select(fingerprint.get<std::string>())) return {};
+  return Refuse(7, {ErrorKind::kRefused, "plan-stale",
+                    "this proposal is out of date: another examination or a write has followed it",
+                    "examine the disks again"});
+}
+
+Answer Service::Examine(const session::Request& request, session::Observer& observer) {
+  auto made = Examination::Make(hooks_.find, request, hooks_.job.is_in_image, observer);
+  if (!made) return Refuse(static_cast<int>(made.error().kind), made.error());
+  return examination_.emplace(*std::move(made)).answer();
 }
 
 Answer Service::Find() {
@@ -377,7 +419,9 @@ Answer Service::Do(const session::Request& request, session::Observer& observer)
 }
 
 Answer Service::DoJob(const unattended::Job& job, session::Observer& observer) {
-  unattended::JobEnd& end = end_.emplace(unattended::RunJob(job, hooks_.job, observer));
+  unattended::JobEnd& end =
+      end_.emplace(examination_ ? examination_->Apply(hooks_.find, job, hooks_.job, observer)
+                                : unattended::RunJob(job, hooks_.job, observer));
   end.status = NotCancelled(std::move(end.status));
   if (!end.status) {
     end.text = end.status.error().message;
@@ -432,6 +476,7 @@ void Service::HasEnded() {
   }
   hooks_.show_end(*end_);
   Finish(*end_, ReportOf(*end_));
+  examination_.reset();
   if (hooks_.appliance) {
     wanted_end_ =
         unattended::ActionAfter(asked_, end_->status.has_value(), unattended::AtEnd::kWait);
@@ -447,7 +492,8 @@ void Service::Finish(const unattended::JobEnd& end, json report) {
             {"report", std::move(report)}};
   if (!job_call_.is_null()) final_["call"] = job_call_;
   if (end.status && end.outcome.plan) {
-    final_["summary"] = FormatForClient(unattended::SummaryLines(end));
+    final_["summary"] = examination_ ? examination_->Summarize(end.outcome)
+                                     : FormatForClient(unattended::SummaryLines(end));
   }
   if (!end.status) {
     final_["error"] = ErrorData(end.status.error());

@@ -1,17 +1,18 @@
 // What a line's client can ask for: the methods, and the work that runs. Knows nothing of
 // descriptors; PROTOCOL.md is its manual.
 //
-//   idle ── diagnose, inspect, plan, verify, undo, find ──> running ── answer ──> idle
+//   idle ── examine, plan, undo, find and the others ─────> running ── answer ──> idle
 //        └─ run ──> running ── answer, final record ────────────────────────────> idle
 //
 // Remembered between two calls: the last answer and the last final record, for a client that missed
-// them; volume keys that the machine's own secret has opened, because a TPM gives it once; and what
-// clients of version 1 do not say again. While something runs, only `status` and `cancel` are
-// answered.
+// them; the proposals of the last `examine`, until something is written; volume keys that the
+// machine's own secret has opened, because a TPM gives it once; and what clients of version 1 do
+// not say again. While something runs, only `status` and `cancel` are answered.
 #pragma once
 
 #include <atomic>
 
+#include "rescue/repair/rpc/examination.h"
 #include "rescue/repair/rpc/message.h"
 #include "rescue/repair/rpc/record.h"
 #include "rescue/repair/session/choose_disk.h"
@@ -27,7 +28,7 @@ struct Hooks {
   unattended::JobHooks job;
   // From where the job says, when no secret came with the call.
   std::function<Result<secret::Secret>(const unattended::Job&)> secret;
-  std::function<Result<std::vector<disk::FoundDisk>>()> find = [] { return session::FindDisks(); };
+  DiskScan find = [] { return session::FindDisks(); };
   // The machine is there for this only, and may be powered off.
   bool appliance = false;
   // The line is the wizard's console, where a client has only a person's rights (console_rights.h).
@@ -75,8 +76,10 @@ class Service {
   Answer Power(const nlohmann::json& params);
   void AbandonRetry();
   std::expected<Work, RpcError> Prepare(Call& call, bool is_retry);
+  std::expected<void, RpcError> SelectProposal(Call& call);
   Answer Find();
   Answer Do(const session::Request& request, session::Observer& observer);
+  Answer Examine(const session::Request& request, session::Observer& observer);
   Answer DoJob(const unattended::Job& job, session::Observer& observer);
   Status NotCancelled(Status status) const;
   void Show(const session::Event& event);
@@ -114,7 +117,8 @@ class Service {
   Answer result_;
   std::optional<unattended::Job> said_;  // by the last call that worked, but for `run`
   disk::UnlockCache unlocked_;
-  std::optional<unattended::JobEnd> end_;  // of `run`
+  std::optional<Examination> examination_;  // during a job, only if that applies its proposal
+  std::optional<unattended::JobEnd> end_;   // of `run`
   // It can be cancelled until it begins to write, and then no more.
   enum class Phase { kCancellable, kCancelled, kWriting };
   std::atomic<Phase> phase_ = Phase::kCancellable;

@@ -123,7 +123,7 @@ TEST_CASE("TheConfirmationNamesEveryCurrentLog") {
     preparation.deleted.push_back({JoinPath("var/log", name), 1});
   }
   preparation.current_logs = {preparation.deleted.back()};
-  CHECK(report::PreparationLines(preparation)
+  CHECK(report::PreparationLines(preparation, /*is_written=*/false)
             .at(1)
             .text.text()
             .starts_with("the current log /var/log/audit.log (1 B), besides 4 files"));
