@@ -139,6 +139,49 @@ TEST_CASE("WhereTheWalDoesNotReachTheOlderDatabaseThatSuppliesTheLostRecords") {
   CHECK(story.model.result.plan->facts.loss.none());
 }
 
+TEST_CASE("TheSettingsStartFromTheProposal") {
+  Story story({"older", GENERATE("newer-corrupt", "newer-corrupt-gap")});
+  ToSettings(story);
+  const std::vector<Field> fields = Show(story.model).fields;
+  const auto bump = std::ranges::find(fields, "Revision bump", &Field::label) - fields.begin();
+  (void)Fill(story.model, static_cast<std::size_t>(bump), "5000");
+  story.Choose("Continue");
+  story.Work();
+  CHECK(WordToType(story) == "rescue");
+  Confirm(story);
+  CHECK(std::get<RunTask>(story.task()).change.source.name() == "/dev/vdb");
+  story.Work();
+  REQUIRE(story.model.result_status);
+  CHECK(story.model.result.options.bump() == 5000);
+  CHECK(story.model.result.plan->facts.loss.none());
+}
+
+TEST_CASE("ARepairThatTheSealedSecretHidesMakesTheMasterSecretTheDefault") {
+  Story story({"newer-corrupt-gap"});
+  story.model.setup.tpm = true;
+  story.alter_examined = RefuseMergeWithoutPin;
+  ToSecret(story);
+  story.Press("enter");
+  story.Work();
+  CHECK(FocusedChoice(story.model).contains("master secret"));
+  story.Press("enter");
+  CHECK(FocusedChoice(story.model).empty());  // the field, and not the TPM
+  story.Unlock(kSecret);
+  CHECK(std::get<ExamineTask>(story.task()).replaces_keys);
+}
+
+TEST_CASE("TheDetailsBeginWithTheLossAndNoStepRefersToIt") {
+  Story story({"newer-corrupt-gap"});
+  ToConfirm(story);
+  CHECK(Says(story.model, "old backup"));
+  story.Press("f3");
+  CHECK(Show(story.model).body.at(0).label == "lost");
+  story.Press("esc");
+  Confirm(story);
+  story.Work();
+  CHECK(Says(story.model, "1. Never start"));
+}
+
 TEST_CASE("ABetterCopyThatWasSetAsideIsGivenUpOnlyOnRequest") {
   const bool is_inside = GENERATE(true, false);
   Story story({is_inside ? "older-around-newer" : "older-beside-newer"});

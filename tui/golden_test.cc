@@ -160,6 +160,10 @@ void CheckKept(const std::string& path, const std::string& drawn) {
 TEST_CASE("EveryScreenLooksAsItDidWhenItWasLookedAt") {
   for (const auto& scene : testing::AllScenes()) {
     CheckKept("tui/golden/" + scene.name + ".txt", GoldenText(scene));
+    if (const char* const directory = std::getenv("ETCD_RESCUE_PICTURES")) {
+      rescue::testing::WriteFileBytes(fmt::format("{}/{}.svg", directory, scene.name),
+                                      AsBytes(ToSvg(Draw(scene.view, kUsual, kProduct).cells)));
+    }
   }
   const std::string runbook = "rescue/manual/runbook-image.md";
   CheckKept(runbook, WithScreens(ReadText(runbook)));

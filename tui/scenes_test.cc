@@ -210,6 +210,7 @@ Finished Story::Examine(const ExamineTask& task) {
     DressUp(examined.place, examined.look);
     if (examined.proposal) DressUp(examined.place, examined.proposal->outcome);
     if (examined.is_empty()) examined.known_to_node.emplace_back().name = kNodeName;
+    if (alter_examined) alter_examined(examined);
     if (examined.place.disk != locked) continue;
     const Place place = examined.place;
     examined = {};
@@ -486,9 +487,33 @@ void PlaySecrets(Recorder& recorder) {
   recorder.Keep("confirm-seal", story);
 }
 
+void PlayOtherSources(Recorder& recorder) {
+  Story merge({"older", "newer-corrupt-gap"});
+  ToSituation(merge);
+  recorder.Keep("situation-merge", merge);
+  recorder.KeepBehind("enter", "confirm-merge", merge);
+  merge.Choose("Other repairs");
+  recorder.Keep("options-merge", merge);
+  recorder.KeepBehind("enter", "settings-merge", merge);
+
+  Story sealed({"newer-corrupt-gap"});
+  sealed.model.setup.tpm = true;
+  sealed.alter_examined = RefuseMergeWithoutPin;
+  ToSecret(sealed);
+  recorder.Keep("secret-in-tpm", sealed);
+  sealed.Press("enter");
+  sealed.FailNext({ErrorKind::kCannotUnlock, "tpm-other-image", "signed with key d9f788ef"});
+  sealed.Work();
+  recorder.Keep("secret-tpm-refuses", sealed);
+  sealed.Choose("Use the secret in");
+  sealed.Work();
+  recorder.Keep("situation-without-pin", sealed);
+}
+
 std::vector<Scene> PlayAll() {
   Recorder recorder;
-  for (const auto play : {PlayMainScene, PlaySeveralDisks, PlayOtherRepairs, PlaySecrets}) {
+  for (const auto play :
+       {PlayMainScene, PlaySeveralDisks, PlayOtherRepairs, PlayOtherSources, PlaySecrets}) {
     play(recorder);
   }
   return std::move(recorder.scenes);

@@ -43,6 +43,7 @@ class Story {
 
   std::vector<Effect> others;  // effects that are no tasks
   int started = 0;
+  std::function<void(Examined&)> alter_examined;
   std::string locked;                                // a disk that the secret does not unlock
   std::function<void(disk::FoundDisk&)> alter_disk;  // changes each state disk that a scan finds
 

@@ -65,16 +65,12 @@ void AddReadOnlyRefusal(const Model& model, Page& page) {
 
 // A disk that was not read may have the best data, so reading it is the default.
 void AddSidePaths(const Model& model, Page& page) {
-  const std::vector<etcd::Copy> unread = UnreadDisks(model);
-  const auto can_be_unlocked = [&](const Examined& one) {
-    return one.is_locked() && compat::Contains(unread, one.place.Name(), &etcd::Copy::label);
+  const bool has_locked_disk = FindLockedDisk(model) != nullptr;
+  const auto has_other_secret = [&](const Examined& one) {
+    return model.chosen().ignored.contains(one.place.disk) && !one.has_never_joined();
   };
-  const auto has_secret = [&](const Examined& one) {
-    return can_be_unlocked(one) ||
-           (model.chosen().ignored.contains(one.place.disk) && !one.has_never_joined());
-  };
-  if (std::ranges::any_of(model.examined, can_be_unlocked)) page.FocusNext();
-  if (std::ranges::any_of(model.examined, has_secret)) {
+  if (has_locked_disk) page.FocusNext();
+  if (has_locked_disk || std::ranges::any_of(model.examined, has_other_secret)) {
     page.Add(Choice{"Enter another secret, for the locked disk"},
              [](Model& m) { return AskForSecret(m, Purpose::kRescue); });
   }

@@ -37,6 +37,12 @@ inline std::string FocusedChoice(const Model& model) {
   return view.focused_choice() ? view.choices[*view.focused_choice()].label : "";
 }
 
+// The story's disks are directories, which no secret restricts.
+inline void RefuseMergeWithoutPin(Examined& examined) {
+  const auto merge = session::Source::Merge("/dev/vdc:/weekly.db");
+  examined.refused = {{merge, session::CheckAllowedWithoutPin(merge.kind()).error()}};
+}
+
 inline void ToDisks(Story& story) {
   story.Begin();
   story.Work();

@@ -133,8 +133,7 @@ std::vector<Line> FromReport(const std::vector<report::AnswerLine>& lines, bool 
     }
     // What continues a warning is part of it.
     if (!line.label.empty()) style = StyleOf(line.label, is_safe_to_boot);
-    std::string text = line.text.WithoutOptions();
-    if (!text.empty()) result.push_back(Labelled(line.label, std::move(text), style));
+    result.push_back(Labelled(line.label, line.text.WithoutOptions(), style));
   }
   return result;
 }

@@ -40,7 +40,7 @@ NAMES_THE_RESCUE_VM = re.compile(r"(-name|-disk) etcd-rescue( |$)")
 CLIENT_LINE = re.compile(r"rescue-client exec:.+ rescue --secret ")
 # These guides can end with a Constellation node that waits for its disk key.
 RECOVER_GUIDES = {"aws.md", "azure.md", "gcp.md", "libvirt.md", "openstack.md"}
-SHARED_STEPS = ("(constellation.md#choose-the-survivor)", "safe to boot: yes", "(constellation.md#the-last-steps)")
+SHARED_STEPS = ("(constellation.md#choose-the-survivor)", "written and verified", "NOT SAFE TO BOOT", "(constellation.md#the-last-steps)")
 # constellation.md has those steps.
 RECOVER_STEP = ("constellation recover", "Starting RecoveryServer", "workstation", "constellation-mastersecret.json",
                 "constellation-conf.yaml", "constellation-state.yaml")

@@ -148,9 +148,7 @@ Status CountLoss(const FileView& data, const Findings& findings, Plan& plan) {
   if (IsAcknowledged(facts.loss) || facts.loss.writes > 0) facts.counted = facts.loss;
   WarnOfDoubts(plan);
   if (facts.HasCause(LossCause::Kind::kCorruptDatabase) && !facts.supplied) {
-    plan.AddLastingWarning(
-        Offer("[even an old backup may reduce this loss: repair with <--from> BACKUP <--merge> "
-              "instead, after an undo if need be]"));
+    plan.AddLastingWarning(BackupMayHelp());
   }
   return {};
 }

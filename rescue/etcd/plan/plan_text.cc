@@ -368,6 +368,12 @@ std::vector<Prose> ListKept(const Plan& plan) {
   return lines;
 }
 
+Prose BackupMayHelp() {
+  return Offer(
+      "even an old backup may reduce this loss[: repair with <--from> BACKUP <--merge> instead, "
+      "after an undo if need be]");
+}
+
 void WarnOfDoubts(Plan& plan) {
   constexpr std::size_t kMaxNamed = 3;
   const AffectedKeys& keys = plan.facts.affected_keys;

@@ -27,6 +27,8 @@ std::vector<Prose> ListLost(const PlanFacts& facts);
 
 // Adds the warnings about corrupt and unverified values, and about the source of a merge.
 void WarnOfDoubts(Plan& plan);
+// The warning of a lossy repair that has used no other source.
+Prose BackupMayHelp();
 
 // "nothing that reached this disk", "up to 12 writes to 7 keys", "at least 3 writes to 2 or more
 // keys".

@@ -173,9 +173,9 @@ bool NothingToRestore(const Findings& findings, const PlanOptions& options,
 void WarnOfNewMember(const PlanOptions& options, const CarriedTail& carried, Plan& plan) {
   if (!options.keep_ids) {
     plan.AddNote(
-        fmt::format("the restore sets a new cluster ID {} and member ID {} (cluster token {}), so "
-                    "the old members cannot rejoin with their data",
-                    Hex16(plan.cluster.id), Hex16(plan.cluster.survivor.id), plan.cluster.token));
+        Offer("the restore sets a new cluster ID[ {}] and member ID[ {} (cluster token {})], so "
+              "the old members cannot rejoin with their data",
+              Hex16(plan.cluster.id), Hex16(plan.cluster.survivor.id), plan.cluster.token));
   }
   if (carried.emptied > 0) {
     plan.AddNote(fmt::format(

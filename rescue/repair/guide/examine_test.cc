@@ -42,6 +42,8 @@ TEST_CASE("TheWizardOrdersBackupsByContentAndProposesOneThatLosesLess") {
     CHECK(examined.has_latest_backup);
     REQUIRE(examined.proposal);
     CHECK(examined.proposal->outcome.plan->facts.loss.none());
+    if (variant == "older") CHECK(LossesInBackups(examined, {}).at(0).contains("80 ConfigMaps"));
+    CHECK(LossesInBackups(examined, examined.proposal->change.source).empty());
     return examined.proposal->change.source.name();
   };
   fs::create_directory(root / "nodes");

@@ -152,11 +152,8 @@ void SayWarnings(const Situation& situation, const Proposal& proposal, Descripti
   if (!outcome.others.empty() && situation.assessment.cluster.size() > 1) {
     warnings.emplace_back("only the first etcd of each disk was compared with the other disks");
   }
-  if (outcome.plan->facts.HasCause(etcd::LossCause::Kind::kCorruptDatabase) &&
-      proposal.change.source.is_own_data() && situation.chosen().backups.empty() &&
-      situation.chosen().refused.empty()) {
-    warnings.emplace_back("even an old backup may reduce this loss, and none was found");
-  }
+  if (!situation.chosen().backups.empty() || !situation.chosen().refused.empty())
+    std::erase(warnings, etcd::BackupMayHelp().WithoutOptions());
   SayAll("Warning", warnings, Style::kWarn, description);
   Steps first = report::QuotaStep(outcome);
   Append(first, outcome.full_disk);

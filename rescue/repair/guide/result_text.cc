@@ -35,6 +35,7 @@ void SayNextSteps(const session::Outcome& result, bool leaves_newer_data,
   std::vector<Steps> steps;
   // Without the old encryption keys, for example, an API server would start and read no Secret.
   std::vector<std::string> warnings = WithoutOptions(result.lasting_warnings);
+  std::erase(warnings, etcd::BackupMayHelp().WithoutOptions());  // The confirmation has said it.
   if (result.built) std::ranges::copy(result.built->notes, std::back_inserter(warnings));
   if (result.closed && !result.closed->used_by.empty()) {
     warnings.push_back("do not detach the disk while it is used by " + result.closed->used_by);
@@ -55,10 +56,12 @@ void SayNextSteps(const session::Outcome& result, bool leaves_newer_data,
 void SayResult(const session::Outcome& outcome, Description& description) {
   std::vector<Line>& notice = description.notice;
   std::vector<Line> boot = BootLines(outcome);
-  // A report is kept only after the verification.
-  const bool is_verified =
-      !outcome.nothing_to_do() || (outcome.former && outcome.former->document.is_object());
-  std::string result = is_verified ? "The changes were written and verified" : "";
+  std::string result = "The changes were written and verified";
+  if (outcome.nothing_to_do()) {
+    // A report is kept only after the verification.
+    const bool has_report = outcome.former && outcome.former->document.is_object();
+    result = has_report ? "That earlier rescue was written and verified" : "";
+  }
   if (outcome.leads == true) result += ", and etcd is running again";
   // They share a line, because the steps need the room.
   if (!result.empty() && !boot.empty() && boot.front().style == Style::kGood) {

@@ -69,8 +69,11 @@ std::vector<Alternative> ListAlternatives(const Situation& situation) {
     all.back().preference.disk = disk;
   };
   if (verdict == Verdict::kStartMajority) add_repair(situation.assessment.chosen);
+  if (situation.preference.disk) return all;
+  const bool has_locked_disk = FindLockedDisk(situation) != nullptr;
+  if (verdict == Verdict::kRepair && has_locked_disk) add_repair(situation.assessment.chosen);
   const std::vector<std::size_t> targets = RestoreTargets(situation);
-  if (verdict == Verdict::kNoData && !situation.preference.disk && targets.size() > 1)
+  if (verdict == Verdict::kNoData && (targets.size() > 1 || has_locked_disk))
     std::ranges::for_each(targets, add_repair);
   return all;
 }
@@ -188,6 +191,14 @@ std::vector<etcd::Copy> UnreadDisks(const Situation& situation) {
     unread.push_back(etcd::UnreadableCopy("a new disk", "it was attached after the scan"));
   }
   return unread;
+}
+
+const Examined* FindLockedDisk(const Situation& situation) {
+  const std::vector<etcd::Copy> unread = UnreadDisks(situation);
+  const auto found = std::ranges::find_if(situation.examined, [&](const Examined& one) {
+    return one.is_locked() && compat::Contains(unread, one.place.Name(), &etcd::Copy::label);
+  });
+  return found == situation.examined.end() ? nullptr : &*found;
 }
 
 std::vector<std::string> SetAside(const Situation& situation) {

@@ -29,7 +29,7 @@ struct Alternative {
   Preference preference;
 };
 // Returns them best first: the clusters, the copies to keep, a rescue in place of starting a
-// majority, or the emptied disks that can take the backup.
+// majority or of unlocking another disk, or the emptied disks that can take the backup.
 std::vector<Alternative> ListAlternatives(const Situation& situation);
 
 // Returns the positions of the disks that could take a backup, the emptied ones first.
@@ -61,6 +61,8 @@ std::vector<Line> ReadOnlyLines(const Situation& situation);
 std::vector<std::string> LeftOut(const Situation& situation);
 // The disks among those that the operator has not set aside: they are locked, unreadable or new.
 std::vector<etcd::Copy> UnreadDisks(const Situation& situation);
+// Returns the first of them that another secret may unlock, or null.
+const Examined* FindLockedDisk(const Situation& situation);
 // One line for each disk that the operator has set aside, or that belongs to another cluster.
 std::vector<std::string> SetAside(const Situation& situation);
 // What this repair gives up on the other disks, including the unread ones.

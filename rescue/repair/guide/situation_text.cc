@@ -267,12 +267,10 @@ void SayNothingToDo(const Situation& situation, Description& description) {
   description.Say(causes::NameOf(outcome.plan->cluster.survivor) +
                       " is already a single-member cluster: there is nothing to repair.",
                   Style::kGood);
-  for (const std::string& lost :
-       LossesOnOtherDisks(situation.examined, situation.assessment, {}, {})) {
-    description.Say(Labelled("Lost", lost, Style::kBad));
-  }
-  for (const std::string& lost : WithoutOptions(etcd::DescribeFacts(outcome.plan->facts).lost)) {
-    description.Say(Labelled("Lost", lost, Style::kBad));
+  for (const auto& losses : {LossesOnOtherDisks(situation.examined, situation.assessment, {}, {}),
+                             LossesInBackups(chosen, {}),
+                             WithoutOptions(etcd::DescribeFacts(outcome.plan->facts).lost)}) {
+    for (const std::string& lost : losses) description.Say(Labelled("Lost", lost, Style::kBad));
   }
   if (report::IsFull(outcome))
     description.Say("The database is full, so etcd refuses writes.", Style::kBad);

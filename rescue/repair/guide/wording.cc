@@ -174,7 +174,6 @@ std::vector<std::string> WithoutOptions(const std::vector<Prose>& texts) {
   std::vector<std::string> plain;
   plain.reserve(texts.size());
   for (const Prose& text : texts) plain.push_back(text.WithoutOptions());
-  std::erase(plain, "");
   return plain;
 }
 

@@ -35,8 +35,11 @@ json SourceJson(const session::Source& source) {
 // Returns why a client cannot go on with the chosen disk, where the wizard's default is no repair.
 Status CheckRepairable(const guide::Situation& situation) {
   const guide::Examined& chosen = situation.chosen();
-  if (!chosen.proposal)
+  if (!chosen.proposal) {
+    const guide::Examined* const locked = FindLockedDisk(situation);
+    if (locked != nullptr && !chosen.has_data()) return locked->status;
     return chosen.refused.empty() ? chosen.status : Fail(chosen.refused.front().reason);
+  }
   if (situation.assessment.verdict == Verdict::kOtherCure) {
     return Fail(ErrorKind::kRefused, "better-copy", chosen.look.diagnosis->first().summary);
   }
@@ -66,6 +69,7 @@ guide::Description DescribeForClient(const guide::Situation& situation) {
                   [](const guide::Line& line) { return line.style == guide::Style::kGood; });
     add({guide::Text("")});
     add(result.body);
+    add({guide::Text("")});
     add(result.notice);
   } else if (proposal && (verdict == Verdict::kRepair || verdict == Verdict::kNoData)) {
     add(ReadOnlyLines(situation));

@@ -2,7 +2,7 @@
 
 #include "rescue/repair/report/answer.h"
 #include "rescue/repair/session/guided_repair.h"
-#include "rescue/repair/unattended/job_run.h"
+#include "rescue/repair/unattended/job.h"
 
 namespace rescue::rpc {
 namespace {
@@ -40,7 +40,6 @@ std::vector<std::string> PlanRows(const report::Outcome& outcome) {
   const bool is_only_stopped = outcome.diagnosis && outcome.diagnosis->first().code == "stopped";
   std::erase_if(answer, [&](const report::AnswerLine& line) {
     return (is_only_stopped && line.label == "cause") ||
-           (!line.text.empty() && line.text.WithoutOptions().empty()) ||
            (line.label == "warning" && line.text == outcome.members.warning);
   });
   for (report::AnswerLine& line : answer) {
@@ -55,9 +54,9 @@ std::vector<std::string> PlanRows(const report::Outcome& outcome) {
 
 std::vector<std::string> FormatForClient(report::TextLines lines) {
   for (report::TextLine& line : lines) {
-    // The client has none of the command line's options, but a job has their fields.
+    // The client has none of the command line's options.
     if (std::ranges::any_of(line.text.pieces(), &Prose::Piece::is_option))
-      line.text = unattended::ForJob(line.text);
+      line.text = line.text.WithoutOptions();
     if (!line.text.empty() && line.text.pieces().front().is_command) line.label += "    ";
   }
   return report::Format(lines, {kTextColumns});

@@ -308,11 +308,10 @@ std::expected<Service::Work, RpcError> Service::Prepare(Call& call, bool is_retr
   call.params.emplace("version", 1);
   const bool examines = call.method == "examine";
   if (examines && !HasOnly(call.params, {})) return BadParams("examine takes only the secret");
-  if (call.method == "run" && call.params.contains("proposal")) {
+  const bool has_proposal = call.method == "run" && call.params.contains("proposal");
+  if (has_proposal) {
     if (auto selected = SelectProposal(call); !selected)
       return std::unexpected(std::move(selected).error());
-  } else if (examines || report::WritesData(method->command)) {
-    examination_.reset();
   }
   auto job = unattended::ReadJob(call.params, method->use);
   if (!job) return Refuse(kInvalidParams, job.error());
@@ -342,6 +341,8 @@ std::expected<Service::Work, RpcError> Service::Prepare(Call& call, bool is_retr
     return BadParams("plan: missing; set it to the fingerprint of the plan that you reviewed");
   }
   asked_ = *job;
+  // Only now, because a request that the console has damaged is sent again.
+  if (examines || (report::WritesData(method->command) && !has_proposal)) examination_.reset();
 
   session::Request& request = job->request;
   session::DiskRequest& disk = *request.disk;

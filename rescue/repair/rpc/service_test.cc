@@ -137,6 +137,37 @@ std::vector<json> Ask(Service& service, const json& id, const char* method,
 
 json ConsentTo(const char* uuid) { return {{"consent", {{"luks-uuid", uuid}}}}; }
 
+TEST_CASE("AProposalThatWasNotOfferedIsNeverRunAsAnOrdinaryJob") {
+  Fake fake;
+  Service service(fake.MakeHooks());
+  const auto code_of = [&](const char* method, const json& params) {
+    return AnswerTo(Ask(service, 1, method, params), 1)["error"]["data"]["code"];
+  };
+  json job = ConsentTo(kUuid);
+  job["proposal"] = "f00d";
+  CHECK(code_of("run", job) == "bad-params");
+  job["proposal"] = std::string(64, 'f');
+  CHECK(code_of("run", job) == "plan-stale");
+  job["compact"] = true;
+  CHECK(code_of("run", job) == "bad-params");
+  CHECK(code_of("examine", {{"compact", true}}) == "bad-params");
+  CHECK(fake.asked.empty());
+}
+
+TEST_CASE("ARepeatedExamineGetsTheFirstAnswer") {
+  Hooks hooks;
+  int scans = 0;
+  hooks.find = [&] {
+    ++scans;
+    return std::vector<disk::FoundDisk>();
+  };
+  Service service(hooks);
+  for (const int id : {1, 1, 2}) {
+    CHECK(AnswerTo(Ask(service, id, "examine"), id)["error"]["data"]["code"] == "no-state-disk");
+    CHECK(scans == id);
+  }
+}
+
 TEST_CASE("ASecretMayBeEncryptedForTheRecipientOfStatus") {
   Fake fake;
   Service service(fake.MakeHooks());

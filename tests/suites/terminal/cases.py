@@ -18,6 +18,7 @@ import enter_cases
 import guided_cases
 import in_guest
 import printed_cases
+import same_answer_cases
 import script_cases
 import secret_cases
 from etcdlab import syscalls
@@ -572,6 +573,7 @@ ALL = {
     **encrypted_cases.ALL,
     **enter_cases.ALL,
     **guided_cases.ALL,
+    **same_answer_cases.ALL,
     **printed_cases.ALL,
     **script_cases.ALL,
     **secret_cases.ALL,

@@ -167,13 +167,15 @@ def passes_on_what_ssh_says(bench):
 
 
 def never_waits_in_silence(bench):
-    """Bad files, a request that loses a byte, a console command that hangs at first, and Ctrl-C during a job."""
+    """Mistyped consoles, bad files, a request that loses a byte, a console command that hangs at first, and Ctrl-C during a job."""
     def start(script, *words):
         address = "exec:" + shlex.join(["sh", "-c", script, bench.program])
         return subprocess.Popen([*CLIENT, address, *words], cwd=bench.work, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
                                 preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL))
 
     hanging = start('[ -e tried ] && exec "$0" serve; touch tried; echo Press Enter; read -r _', "call", "status")
+    mistyped = [subprocess.Popen([*CLIENT[:2], address, "rescue", *more], cwd=bench.work, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+                for address, *more in (["CONSOLE"], ["virsh console vm"], ["absent.sock", "--timeout", "1"], [bench.other_secret])]
     with open(bench.path("job.yaml"), "w") as file:
         file.write("version: 1\n")
     with open(bench.path("job.json"), "w") as file:
@@ -187,7 +189,9 @@ def never_waits_in_silence(bench):
     interrupted.send_signal(signal.SIGINT)
     ended(interrupted, 130, "call cancel")
     ended(hanging, 0, "the console's last line is: Press Enter")
-    return "five ends, each with its reason"
+    for child in mistyped:
+        ended(child, 12, 'write "exec:COMMAND"')
+    return "nine ends, each with its reason"
 
 
 ALL = {

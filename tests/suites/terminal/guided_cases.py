@@ -25,9 +25,9 @@ def replacement_disk(bench):
     return bench.path("replacement.img")
 
 
-def converse(address, words, status, *dialogue):
+def converse(address, words, status, *dialogue, script=CLIENT[1]):
     """Answers each (text, keys) in turn, and returns what the client printed, as one line."""
-    with Pty([*CLIENT, address, *words], environment=environment("xterm")) as user:
+    with Pty([CLIENT[0], script, *CLIENT[2:], address, *words], environment=environment("xterm")) as user:
         at = 0
         for text, keys in dialogue:
             at = user.wait(text, at)
@@ -36,7 +36,7 @@ def converse(address, words, status, *dialogue):
     text = user.record.decode()
     print(text)
     check(ended == status, f"exit {ended} instead of {status}:\n{text}")
-    check(all(len(line) <= 80 or address in line for line in text.splitlines()), "a line is too long:\n" + text)
+    check(all(len(line) <= 80 or address in line or line.strip().startswith("etcd-rescue ") for line in text.splitlines()), "a line is too long:\n" + text)
     return " ".join(text.split())
 
 
@@ -63,18 +63,21 @@ def rescues_beside_other_disks(bench):
     disks = replacement_disk(bench), cloud_disks.spoiled(bench, "", "older"), cloud_disks.spoiled(bench, "")
     before = [sha256(disk) for disk in disks]
     rescue = ["rescue", "--secret", bench.secret]
+    instead = ("to leave: ", "/dev/ubdc\r")  # of starting the majority
 
     def talk(address):
         type_on_console(address, ("", "\x02"), ("\r", "Secret (input is hidden"), ("wrong\r", "attempt 2 of 3"))
         check("Start over" in converse(address, rescue, 7), "the client does not say how to get the console")
         type_on_console(address, ("\x03", "Start over"), ("\x03", "to mark"), ("\r", "Secret (input is hidden"))
         converse(address, ["rescue", "--secret", bench.other_secret], 4)
-        check("You did not type rescue" in converse(address, rescue, 7, (PROMPT, "yes\r")), "a wrong word is not explained")
+        check("2 of 3 are a quorum" in converse(address, rescue, 7, ("to leave: ", "\r")), "the majority is not the default")
+        check("You did not type rescue" in converse(address, rescue, 7, instead, (PROMPT, "yes\r")), "a wrong word is not explained")
         converse(address, rescue, 130, ("Examining", "\x03"))
-        converse(address, rescue, 130, (PROMPT, "rescue\r"), ("Unlocking", "\x03"))
+        converse(address, rescue, 130, instead, (PROMPT, "rescue\r"), ("Unlocking", "\x03"))
         check([sha256(disk) for disk in disks] == before, "a disk was changed without consent")
-        text = converse(address, [*rescue, "--power-off"], 0, (PROMPT, "rescue\r"), ("Writing", "\x03"))
-        for once in ("/dev/ubda is ignored", "write to /dev/ubdc", "too late to cancel", "is now a single-member cluster"):
+        text = converse(address, [*rescue, "--power-off"], 0, instead, (PROMPT, "rescue\r"), ("Writing", "\x03"))
+        check("/dev/ubda never joined; ignored" in text, text)
+        for once in ("write to /dev/ubdc", "too late to cancel", "was rescued on /dev/ubdc"):
             check(text.count(once) == 1, f"{once!r} is not printed exactly once: {text}")
 
     bench.guest_with_line(WIZARD, talk, *disks, seconds=in_guest.PLAY_SECONDS)
@@ -90,7 +93,8 @@ def asks_to_accept(fault, statement):
             rescue = ["rescue", "--secret", bench.secret, "--power-off"]
             text = converse(address, rescue, 7, (PROMPT, "rescue\r"))
             check(word_of(text) == "accept" and statement in text, text)
-            converse(address, rescue, 0, (PROMPT, "accept\r"))
+            result = converse(address, rescue, 0, (PROMPT, "accept\r")).partition("Closing the disk")[2]
+            check("written and verified" in result and "is full" not in result, result)
 
         bench.guest_with_line(WIZARD, talk, image, seconds=in_guest.PLAY_SECONDS)
         return check_serves(bench, image)

@@ -36,7 +36,7 @@ def flags_of(cluster, number, data):
             *(["--quota-backend-bytes=%d" % QUOTA] if cluster == "full" else [])]
 
 
-def _start(cluster, directories, more=()):
+def start_members(cluster, directories, more=()):
     """`directories` maps member numbers to data directories. Returns the members, once they serve."""
     program = versions.program(versions.newest("3.5"), "etcd")
     members = [process.Etcd(program, [*flags_of(cluster, number, data), *more], data + ".log")
@@ -51,7 +51,7 @@ def _start(cluster, directories, more=()):
 def _make_main(out, work):
     """One member stops after 250 writes, and the other two acknowledge 80 more."""
     directories = {number: os.path.join(work, "main-%d" % number) for number in range(3)}
-    members = _start("main", directories)
+    members = start_members("main", directories)
     client, written = EtcdClient(members[1].endpoint), {}
 
     def write_up_to(count):
@@ -82,7 +82,7 @@ def _make_main(out, work):
 def _make_full(out, work):
     """Eight keys are overwritten until etcd refuses."""
     directories = {number: os.path.join(work, "full-%d" % number) for number in range(3)}
-    members = _start("full", directories, ["--backend-batch-limit=1"])
+    members = start_members("full", directories, ["--backend-batch-limit=1"])
     client, written = EtcdClient(members[1].endpoint), {}
     for number in range(1000):
         key, value = "/registry/events/default/key-%d" % (number % 8), "%08d" % number * 2048
@@ -132,8 +132,8 @@ def count_missing(data, sources, directories):
         keys = json.load(file)
     cluster = MEMBERS[next(iter(directories))][0]
     wanted = {key: value for source in sources for key, value in keys[source].items()}
-    members = _start(cluster, {MEMBERS[name][1]: path for name, path in directories.items()},
-                     process.QUICK_ELECTIONS if len(directories) == 1 else ())
+    members = start_members(cluster, {MEMBERS[name][1]: path for name, path in directories.items()},
+                            process.QUICK_ELECTIONS if len(directories) == 1 else ())
     try:
         client = EtcdClient(members[0].endpoint)
         client.put(b"/after-the-rescue", b"written")

@@ -1,0 +1,125 @@
+"""Constellation disks of a cluster whose first WAL segment is purged, so that a corrupt page needs another source. The boot tests
+use them too."""
+
+import glob
+import json
+import os
+import re
+import shutil
+
+import disaster
+import wizard_scenes
+from etcdlab import folder, versions
+from etcdlab.client import EtcdClient, b64
+from etcdlab.tier import REPOSITORY
+from etcdlab.waiting import wait_until
+
+# For each disk, the number of its member. Member 0 has stopped 80 writes before the others.
+MEMBERS = {"stale": 0, "intact": 1, "corrupt": 1, "corrupt-unencrypted": 1, "emptied": 1, "rescued": 1, "third": 2}
+BACKUPS = {"old-backup": ["old.db"], "new-backup": ["new.db", "old.db"], "bad-backup": ["new.db", "old.db"]}
+PAGE = 4096
+
+
+def _make_data(out):
+    os.mkdir(out)
+    directories = {number: os.path.join(out, str(number)) for number in range(3)}
+    written, keys = {}, {}
+
+    def start():
+        started = wizard_scenes.start_members("main", directories, ["--max-wals=1", "--snapshot-count=20"])
+        return started, EtcdClient(started[1].endpoint)
+
+    def write(count, name):
+        for _ in range(count):
+            key = "/registry/configmaps/default/key-%03d" % len(written)
+            revision = client.put(key.encode(), key.encode())
+            written[key] = key
+        with open(os.path.join(out, name + ".db"), "wb") as file:
+            file.write(client.snapshot())
+        keys[name] = dict(written)
+        return revision
+
+    members, client = start()
+    write(200, "old")
+    revision = write(10, "compacted")
+    # Transactions that fail fill the WAL, but not the database.
+    for _ in range(65):
+        client.txn([{"key": b64(b"absent"), "target": "VERSION", "version": 1}],
+                   [{"request_put": {"key": b64(b"absent"), "value": b64(bytes(1_000_000))}}])
+    client.compact(revision, physical=True)
+    write(60, "stale")
+    for member in members:
+        member.wait_ready(120, EtcdClient.reads)
+    for member in members:
+        member.kill()
+    members, client = start()  # etcd purges when it starts.
+    wait_until("the purge", lambda: not glob.glob(os.path.join(out, "?/member/wal/0000000000000000-*")), 120)
+    members[0].stop()
+    members[1].wait_ready(120, EtcdClient.reads)
+    write(80, "new")
+    for member in members:
+        member.kill()
+    for spare in glob.glob(os.path.join(out, "?/member/wal/*.tmp")):
+        os.unlink(spare)
+    with open(os.path.join(out, "keys.json"), "w", encoding="utf-8") as file:
+        json.dump(keys, file)
+
+
+def _destroy_old_page(path):
+    with open(path, "r+b") as file:
+        for found in re.finditer(b"key-100", file.read()):
+            file.seek(found.start() // PAGE * PAGE)
+            file.write(bytes(PAGE))
+
+
+def _make_backup_disk(data, name, tree, image):
+    os.mkdir(tree)
+    for backup in BACKUPS[name]:
+        shutil.copy(os.path.join(data, backup), tree)
+    if name == "bad-backup":
+        with open(os.path.join(tree, "new.db"), "ab") as file:
+            file.write(b"not its SHA-256".ljust(32))
+    disaster.make_backup_disk(image, tree)
+
+
+def _make_member_disk(bench, data, name, tree, image):
+    flags = wizard_scenes.flags_of("main", MEMBERS[name], "{DATA_DIR}")
+    disaster.make_tree(os.path.join(data, str(MEMBERS[name])), {"old_flags": flags, "etcd": versions.newest("3.5")}, tree)
+    etcd, size = os.path.join(tree, "var/lib/etcd"), str(disaster.disk_mib(tree) + 64)
+    if name.startswith("corrupt"):
+        _destroy_old_page(os.path.join(etcd, "member/snap/db"))
+    if name == "emptied":
+        shutil.rmtree(os.path.join(etcd, "member"))
+    if name == "rescued":
+        disaster.run([bench.program, "apply", etcd, "--yes"])
+    if name.endswith("unencrypted"):
+        disaster.run(["mke2fs", "-q", "-F", "-t", "ext4", "-d", tree, image, size + "M"])
+    else:
+        disaster.run([os.path.join(REPOSITORY, "tests/uml/make-state-disk"), "--out", image, "--size", size, "--secret", secret(bench),
+                      "--tree", tree, "--argon2-memory", "32", "--no-integrity"])
+
+
+def secret(bench):
+    return bench.once("secret.json", disaster.new_secret)
+
+
+def disk(bench, name):
+    """Returns this case's own copy of a disk of MEMBERS or BACKUPS."""
+    data = bench.once("aged-scenes", _make_data)
+
+    def make(image):
+        tree = bench.path(name + ".tree")
+        if name in BACKUPS:
+            _make_backup_disk(data, name, tree, image)
+        else:
+            _make_member_disk(bench, data, name, tree, image)
+        folder.remove_folder(tree)
+
+    disaster.run(["cp", "--sparse=always", bench.once(f"aged-{name}.img", make), bench.path(name + ".img")])
+    return bench.path(name + ".img")
+
+
+def writes(bench, moment):
+    """Returns the writes that were acknowledged at the moment "old", "stale" or "new"."""
+    with open(os.path.join(bench.once("aged-scenes", _make_data), "keys.json"), encoding="utf-8") as file:
+        return json.load(file)[moment]

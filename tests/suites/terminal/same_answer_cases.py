@@ -1,0 +1,196 @@
+"""The wizard and `rescue-client rescue` get the same disks, and must show the same situation and the same plan, word for word.
+The client then applies the plan, and a node boots from the result."""
+
+import functools
+import json
+import os
+import re
+import socket
+import subprocess
+from typing import NamedTuple
+
+from guided_cases import PROMPT, WIZARD, converse, type_on_console
+
+import aged_scenes  # guided_cases has put the image's library on the path
+import in_guest
+import tpm
+from client_cases import CLIENT
+from etcdlab import node_boot
+from etcdlab.tier import REPOSITORY
+from terminals import PATIENCE, check
+
+RECOVERS = "Recover control-plane000001 "
+NEEDS_NOTHING = "there is nothing to repair"
+SUCCESS = "written and verified"  # the guides' test
+
+
+class Scene(NamedTuple):
+    disks: list[str]  # The first one is /dev/ubda, and is the only one that may change.
+    says: str
+    word: str = ""    # empty if no repair is proposed
+    keeps: str = ""   # as aged_scenes.writes takes it; empty if the plan is declined
+    status: int = 7
+
+
+SCENES = {
+    "intact": Scene(["intact"], RECOVERS + "as the only member", "rescue"),
+    "intact-and-backup": Scene(["intact", "old-backup"], RECOVERS + "as the only member", "rescue"),
+    "stale": Scene(["stale"], "Recover control-plane000000 as the only member", "rescue"),
+    "stale-and-backup": Scene(["stale", "new-backup"], "Restore the backup /dev/ubdb:/new.db", "rescue", "new", 0),
+    "stale-and-bad-backup": Scene(["stale", "bad-backup"], "/new.db cannot be restored: the snapshot does not match", "rescue"),
+    "corrupt": Scene(["corrupt"], "even an old backup may reduce this loss", "accept"),
+    "corrupt-and-backup": Scene(["corrupt", "old-backup"], RECOVERS + "with records from /dev/ubdb:/old.db", "accept"),
+    "corrupt-and-stale": Scene(["corrupt", "stale", "old-backup"], RECOVERS + "with the intact database of /dev/ubdb", "rescue", "new", 0),
+    "corrupt-and-intact": Scene(["third", "corrupt"], "Recover control-plane000002 as the only member", "rescue"),
+    "emptied": Scene(["emptied"], "/dev/ubda has no etcd data", status=6),
+    "emptied-and-backup": Scene(["emptied", "new-backup"], "Restore the backup /dev/ubdb:/new.db", "accept", "new", 0),
+    "emptied-and-bad-backup": Scene(["emptied", "bad-backup"], "Restore the backup /dev/ubdb:/old.db", "accept"),
+    "rescued-and-removed": Scene(["third", "rescued"], NEEDS_NOTHING, status=0),
+    "rescued-and-backup": Scene(["rescued", "new-backup"], NEEDS_NOTHING, status=0),
+}
+
+
+def follow_defaults(address):
+    """Presses Enter until the wizard asks for a word or would power off. Returns its screens by title."""
+    screens = {}
+    with socket.socket(socket.AF_UNIX) as console:
+        console.settimeout(PATIENCE)
+        console.connect(address)
+        while True:
+            text = ""
+            while not re.search(r"\[\d/\d\] [\s\S]*(\]|go back|\)): $", text):
+                check(more := console.recv(65536), "the console was closed after:\n" + text)
+                text += re.sub("[\r\x02\x06\x1f]", "", more.decode())
+            title, _, screen = re.split(r"\[\d/\d\] ", text)[-1].partition("\n")
+            check(title not in screens, "Enter leads nowhere:\n" + text)
+            screens[title] = screen
+            if title == "Confirm" or "1  Power off" in screen:
+                return screens
+            console.sendall(b"\r")
+
+
+def statements(screen):
+    """Returns the paragraphs before the question, each as one line."""
+    text = re.split(r"\n(?:Are |What do you want|Type \w+ to write|safe to boot)", screen)[0]
+    return [" ".join(part.split()).replace(" (details: F3)", "") for part in text.split("\n\n") if part.strip()]
+
+
+def modified(images):
+    return [os.stat(image).st_mtime_ns for image in images]
+
+
+def play(scene, bench):
+    images = [aged_scenes.disk(bench, name) for name in scene.disks]
+    before = modified(images)
+    rescue = ["rescue", "--secret", bench.secret]
+
+    def talk(address):
+        screens = follow_defaults(address)
+        type_on_console(address, ("\x03", "Start over"), ("\x03", "to mark"))
+        check(re.findall(r"Type (\w+) to write", screens.get("Confirm", "")) == scene.word.split(), f"the wizard shows {screens}")
+        dialogue = [(f"Type {scene.word} to write to /dev/ubda, {PROMPT}", (scene.word if scene.keeps else "yes") + "\r")]
+        is_rescued = scene.status == 0 and not scene.word
+        text = converse(address, rescue + ["--power-off"] * is_rescued, scene.status, *dialogue[:bool(scene.word)])
+        for statement in [scene.says, *statements(screens["What happened"]), *statements(screens.get("Confirm", ""))]:
+            check(statement in text, f"the client does not say {statement!r}:\n{text}")
+        check((SUCCESS in text) == (scene.status == 0), "the guides' test of success is wrong:\n" + text)
+        check(not re.search(r"[ (]-v\b|--from|--merge|--accept", text), "the client names an option that it lacks:\n" + text)
+        if scene.keeps:
+            check("was rescued on /dev/ubda" in text, "the result does not name the disk:\n" + text)
+            again = converse(address, [*rescue, "--power-off"], 0)
+            check(NEEDS_NOTHING in again and SUCCESS in again, "the second run says:\n" + again)
+        elif not is_rescued:
+            power_off(address)
+
+    bench.guest_with_line(WIZARD.replace("--appliance", "--appliance --secret $SECRET"), talk, *images, seconds=in_guest.PLAY_SECONDS)
+    unchanged = slice(bool(scene.keeps), None)
+    check(modified(images)[unchanged] == before[unchanged], "a disk was changed without consent")
+    if not scene.keeps:
+        return "both say: " + scene.says
+    return node_boot.judge(images[0], bench.secret, bench.path("node"), aged_scenes.writes(bench, scene.keeps))
+
+
+def power_off(address):
+    converse(address, ["call", "power", '{"action": "power-off"}'], 0)
+
+
+def sealed_without_a_pin(names, bench):
+    """The better way is named but not taken, whether the sealed secret has unlocked its target or only its source."""
+    images = [aged_scenes.disk(bench, name) for name in names]
+    before, key = modified(images), tpm.image_key(bench, "image")
+    steps = f"""PIN= WRONG_PIN=\n{tpm.FUNCTIONS}
+        power_on /run/state
+        rescue seal seal-secret --secret "$SECRET" {key} $KEEP --any-system --to nv
+        stty -F /dev/ttyS0 raw -echo
+        rescue serve serve --appliance --port /dev/ttyS0 $KEEP {key}
+        power_off\n"""
+
+    def talk(address):
+        text = converse(address, ["rescue", "--tpm"], 7)
+        check("More data can be recovered with /dev/ubdb" in text and "with --secret FILE" in text, text)
+        text = converse(address, ["rescue", "--secret", bench.secret], 7, (PROMPT, "no\r"))
+        check("without a PIN" not in text and re.search(r"(of|backup) /dev/ubdb[^,]*, on /dev/ubda", text), text)
+        power_off(address)
+
+    bench.guest_with_line(steps, talk, *images, seconds=in_guest.PLAY_SECONDS)
+    check(modified(images) == before, "a disk was changed")
+    return "refused with --tpm, and offered with the master secret"
+
+
+def other_releases(has_backup, bench):
+    """The released client still gets its plan. For an older image, which lacks `examines`, the new client looks for another field."""
+    images = [aged_scenes.disk(bench, name) for name in ["corrupt"] + ["old-backup"] * has_backup]
+    subprocess.run(["tar", "-xf", os.path.join(REPOSITORY, "tests/released/c81963c5.tar.xz"), "-C", bench.work, "rescue-client"], check=True)
+    with open(CLIENT[1], encoding="utf-8") as source, open(bench.path("without-examine"), "w", encoding="utf-8") as copy:
+        copy.write(source.read().replace('"examines"', '"absent"'))
+    rescue = ["rescue", "--secret", bench.secret, "--power-off"]
+
+    def talk(address):
+        if has_backup:
+            text = converse(address, rescue, 7, script=bench.path("without-examine"))
+            check("needs its wizard" in text, text)
+        text = converse(address, rescue, 0, (PROMPT, "accept\r"), script=bench.path("rescue-client" if has_backup else "without-examine"))
+        check(SUCCESS in text, text)
+
+    bench.guest_with_line(WIZARD, talk, *images, seconds=in_guest.PLAY_SECONDS)
+    return "rescued from its own data"
+
+
+def by_a_program(bench):
+    """A proposal outlasts a damaged request, but no job. It needs the secret again, and the consent for its own disk."""
+    images = [aged_scenes.disk(bench, name) for name in ("corrupt", "old-backup")]
+
+    def talk(address):
+        def call(method, params, secret=("--secret", bench.secret)):
+            done = subprocess.run([*CLIENT, address, "call", method, json.dumps(params), "--json", *secret], stdout=subprocess.PIPE, check=False)
+            return json.loads(done.stdout)
+
+        def refuses(code, *arguments):
+            answer = call("run", *arguments)
+            check(answer.get("data", {}).get("code") == code, f"expected {code}, but got {answer}")
+
+        job = call("examine", {})["proposal"]["job"]
+        refuses("no-secret", job, ())
+        refuses("plan-stale", job)
+        refuses("no-consent", {**call("examine", {})["proposal"]["job"], "consent": {"uuid": "0" * 32}})
+        job = call("examine", {})["proposal"]["job"]
+        refuses("loss-not-accepted", {"consent": job["consent"]})  # an ordinary job, which must not get the proposal
+        proposal = call("examine", {})["proposal"]
+        refuses("bad-job", {"propsal": proposal["job"]["proposal"]})
+        check(call("run", proposal["job"]).get("exit") == 0 and proposal["source"] == "merge", f"not applied: {proposal}")
+        applied = call("status", {}, ())["final"]["report"]["plan"]
+        check(applied["fingerprint"] == proposal["plan"]["fingerprint"], "another plan was applied")
+        power_off(address)
+
+    bench.guest_with_line(WIZARD, talk, *images, seconds=in_guest.PLAY_SECONDS)
+    return node_boot.judge(images[0], bench.secret, bench.path("node"), aged_scenes.writes(bench, "new"))
+
+
+ALL = {
+    **{"same-answer-" + name: functools.partial(play, scene) for name, scene in SCENES.items()},
+    "guided-by-a-program": by_a_program,
+    "guided-sealed-target": functools.partial(sealed_without_a_pin, ["stale", "new-backup"]),
+    "guided-sealed-source": functools.partial(sealed_without_a_pin, ["corrupt-unencrypted", "stale"]),
+    "guided-released-client": functools.partial(other_releases, True),
+    "guided-older-image": functools.partial(other_releases, False),
+}
