@@ -31,7 +31,7 @@ TEST_CASE("AClientHasToChooseToGoOnWithoutALockedDisk") {
   story.locked = "/dev/vdc";
   const auto answer = ClientAnswerIn(story);
   CHECK_FALSE(answer.contains("proposal"));
-  CHECK(answer.at("summary").back() == "Error: the secret is wrong");
+  CHECK(answer.at("summary").back() == "Enter the secret of this disk's cluster again.");
   CHECK(answer.at("choices").at(0).at("proposal").at("word") == "accept");
 }
 

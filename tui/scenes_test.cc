@@ -494,7 +494,6 @@ void PlayOtherSources(Recorder& recorder) {
   recorder.KeepBehind("enter", "confirm-merge", merge);
   merge.Choose("Other repairs");
   recorder.Keep("options-merge", merge);
-  recorder.KeepBehind("enter", "settings-merge", merge);
 
   Story sealed({"newer-corrupt-gap"});
   sealed.model.setup.tpm = true;

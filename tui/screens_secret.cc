@@ -187,7 +187,7 @@ void AddSources(const Model& model, const disk::FoundDisk* other_kind, Page& pag
   if (is_sealed && model.purpose != Purpose::kSeal && !model.is_tpm_spent) {
     if (page.view.focus < 0 && !model.is_key_restricted && !model.has_tpm_refused) {
       page.FocusNext();
-      page.Say("The secret is sealed in this machine's TPM, so you need not enter it.",
+      page.Say("Press Enter to use the secret in this machine's TPM, or enter it below.",
                Style::kStrong);
     }
     page.Add(Choice{"Use the secret in this machine's TPM"}, [](Model& m) {

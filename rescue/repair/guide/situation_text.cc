@@ -241,6 +241,24 @@ void SayMajority(const Situation& situation, Description& description) {
   WarnOfUnpreparedDisks(situation, description);
 }
 
+void SayWhyThisSource(const Examined& chosen, Description& description) {
+  const Proposal& proposal = *chosen.proposal;
+  if (!proposal.change.source.is_own_data()) {
+    const etcd::WayOut* const own = chosen.FindWay({});
+    if (own == nullptr) return;
+    return description.Say(
+        fmt::format("A repair from its own data alone would lose {}.", etcd::SummarizeLoss(*own)));
+  }
+  if (chosen.backups.empty() || !chosen.refused.empty()) return;
+  const FoundBackup& best = chosen.backups.front();
+  const std::string name = Printable(best.From(chosen.place.disk));
+  if (chosen.IsStranger(best)) {
+    description.Say(name + " is not used: this node knows none of its members.");
+  } else if (!proposal.outcome.plan->facts.loss.none()) {
+    description.Say(name + " is not used: it could not be shown to reduce the loss.");
+  }
+}
+
 void SayRepair(const Situation& situation, Description& description) {
   const causes::Cause* const cause = FindCause(situation.chosen());
   const bool is_compared = situation.assessment.cluster.size() > 1;
@@ -248,12 +266,7 @@ void SayRepair(const Situation& situation, Description& description) {
   description.Say(has_own_fault ? cause->summary : DescribeQuorum(situation), Style::kStrong);
   if (const auto& disk = situation.chosen().proposal->outcome.disk; disk && disk->preparation.full)
     description.Say(Capitalized(report::Describe(*disk->preparation.full)) + ".", Style::kWarn);
-  const session::Source& source = situation.chosen().proposal->change.source;
-  if (const etcd::WayOut* const own = situation.chosen().FindWay({});
-      own != nullptr && !source.is_own_data()) {
-    description.Say(
-        fmt::format("A repair from its own data alone would lose {}.", etcd::SummarizeLoss(*own)));
-  }
+  SayWhyThisSource(situation.chosen(), description);
   const causes::ApplyPermit& permit = situation.chosen().proposal->outcome.members;
   if (permit.is_member_running) description.Say(Capitalized(permit.warning) + ".", Style::kWarn);
   if (!permit.caution.empty()) description.Say(Capitalized(permit.caution) + ".", Style::kWarn);

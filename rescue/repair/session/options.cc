@@ -252,6 +252,8 @@ Status SetOption(const Slot& slot, std::string_view text) {
     **into = text;
   } else if (const auto* name = std::get_if<SourceName>(&slot)) {
     name->source->SetName(std::string(text));
+  } else if (const auto* merge = std::get_if<SourceMerges>(&slot)) {
+    merge->source->SetMerge(text == "yes");
   } else if (auto* const* perhaps = std::get_if<std::optional<std::uint64_t>*>(&slot)) {
     (*perhaps)->reset();
     if (!text.empty()) {
@@ -275,6 +277,8 @@ std::string OptionText(const Slot& slot) {
   if (bool* const* on = std::get_if<bool*>(&slot)) return **on ? "yes" : "no";
   if (std::string* const* text = std::get_if<std::string*>(&slot)) return **text;
   if (const auto* name = std::get_if<SourceName>(&slot)) return name->source->name();
+  if (const auto* merge = std::get_if<SourceMerges>(&slot))
+    return merge->source->merges() ? "yes" : "no";
   if (auto* const* perhaps = std::get_if<std::optional<std::uint64_t>*>(&slot)) {
     return **perhaps ? fmt::format("{}", ***perhaps) : "";
   }

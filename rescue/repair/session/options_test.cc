@@ -34,11 +34,13 @@ TEST_CASE("WhatWasTypedComesBackFromEveryOptionOfTheTable") {
     Request request;
     const Slot slot = option.slot(request);
     if (std::holds_alternative<std::optional<std::uint64_t>*>(slot)) continue;
+    const bool is_flag =
+        std::holds_alternative<bool*>(slot) || std::holds_alternative<SourceMerges>(slot);
     const auto* words = std::get_if<OneOf>(&slot);
-    const std::string text = words != nullptr ? std::string(words->words.back())
-                             : std::holds_alternative<bool*>(slot) ? "yes"
-                             : option.name == "peer-url"           ? "https://10.0.0.5:2380"
-                                                                   : "7";
+    const std::string text = words != nullptr            ? std::string(words->words.back())
+                             : is_flag                   ? "yes"
+                             : option.name == "peer-url" ? "https://10.0.0.5:2380"
+                                                         : "7";
     CHECK(SetOption(slot, text));
     CHECK(OptionText(option.slot(request)) == text);
   }
