@@ -482,6 +482,9 @@ void PlaySecrets(Recorder& recorder) {
   story.Choose("Seal a secret");
   story.Unlock(kSecret);
   recorder.Keep("seal-pin", story);
+  story.model.setup.secure_boot = true;
+  recorder.Keep("seal-pin-optional", story);
+  story.model.setup.secure_boot = false;
   story.Unlock("4815");
   story.Unlock("4815");
   recorder.Keep("confirm-seal", story);

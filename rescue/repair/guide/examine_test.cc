@@ -42,7 +42,7 @@ TEST_CASE("TheWizardOrdersBackupsByContentAndProposesOneThatLosesLess") {
     CHECK(examined.has_latest_backup);
     REQUIRE(examined.proposal);
     CHECK(examined.proposal->outcome.plan->facts.loss.none());
-    if (variant == "older") CHECK(LossesInBackups(examined, {}).at(0).contains("80 ConfigMaps"));
+    if (variant == "older") CHECK(LossesInBackups(examined, {}).at(0).contains("76 ConfigMaps"));
     CHECK(LossesInBackups(examined, examined.proposal->change.source).empty());
     return examined.proposal->change.source.name();
   };

@@ -107,9 +107,10 @@ class SourceChooser {
     if (own_.ways.empty() || !ListBackups(own_, {}).doubt.empty() ||
         std::ranges::any_of(all_, &Examined::has_data))
       return true;
+    if (Propose(SourceOf(own_.ways.front()))) return true;
     // Only a damaged backup is a reason to take an older one.
-    return Propose(SourceOf(own_.ways.front())) ||
-           own_.refused.back().reason.kind != ErrorKind::kDataDamaged;
+    const Error& reason = own_.refused.back().reason;
+    return reason.kind != ErrorKind::kDataDamaged && !reason.code.starts_with("snapshot-hash-");
   }
 
   void Rank() {

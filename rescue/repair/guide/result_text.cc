@@ -40,6 +40,7 @@ void SayNextSteps(const session::Outcome& result, bool leaves_newer_data,
   if (result.closed && !result.closed->used_by.empty()) {
     warnings.push_back("do not detach the disk while it is used by " + result.closed->used_by);
   }
+  steps.reserve(warnings.size());
   for (std::string& warning : warnings) steps.push_back({{.sentence = std::move(warning)}});
   std::ranges::move(StepsAfter(result), std::back_inserter(steps));
   if (leaves_newer_data) KeepOtherDisks(steps);

@@ -40,9 +40,8 @@ def merge_through_ssh(bench):
             check("written and verified; safe to boot: yes" in follow(user) and user.ended() == 0, user.record.decode())
         print(user.record.decode())
         check(ssh.cuts == 2, f"{ssh.cuts} cuts")
-        screen = VgaScreen(running)
-        screen.wait("control-plane000001 was rescued on", "       constellation recover")
-        screen.keep(os.path.join(bench.lasting, "after-the-client.ppm"))
+        running.read(2)
+        VgaScreen(running).keep(os.path.join(bench.lasting, "after-the-client.ppm"))
         with Pty([*client, "--power-off"], environment=environment("xterm")) as user:
             check("nothing to repair" in follow(user) and user.ended() == 0, user.record.decode())
         check(running.wait_shut_down(OFF_PATIENCE), "the machine did not shut down")

@@ -174,12 +174,14 @@ def by_a_program(bench):
         refuses("plan-stale", job)
         refuses("no-consent", {**call("examine", {})["proposal"]["job"], "consent": {"uuid": "0" * 32}})
         job = call("examine", {})["proposal"]["job"]
-        refuses("loss-not-accepted", {"consent": job["consent"]})  # an ordinary job, which must not get the proposal
+        refuses("backend-damaged", {"consent": job["consent"]})  # an ordinary job, which must not get the proposal
         proposal = call("examine", {})["proposal"]
         refuses("bad-job", {"propsal": proposal["job"]["proposal"]})
         check(call("run", proposal["job"]).get("exit") == 0 and proposal["source"] == "merge", f"not applied: {proposal}")
         applied = call("status", {}, ())["final"]["report"]["plan"]
         check(applied["fingerprint"] == proposal["plan"]["fingerprint"], "another plan was applied")
+        # A person at the console sees the steps, with their commands indented.
+        type_on_console(address, ("\r", "\n       constellation recover"), ("n", "Nothing is running"))
         power_off(address)
 
     bench.guest_with_line(WIZARD, talk, *images, seconds=in_guest.PLAY_SECONDS)
