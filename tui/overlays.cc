@@ -153,7 +153,10 @@ Page WorkPage(const Model& model) {
       work.kind, {"Disks", "Examining", "Planning", "Writing", "Undoing", "Sealing", "Saving"});
   page.Say(work.what, Style::kStrong);
   Gauge gauge;
-  gauge.text = work.activity ? Capitalized(std::string(work.activity->name)) : view.title;
+  // Between two stages, the earlier one stays in sight.
+  const std::string_view last =
+      work.stages.empty() ? "starting" : StageWord(work.stages.back().stage);
+  gauge.text = Capitalized(std::string(work.activity ? work.activity->name : last));
   if (work.shows_activity()) {
     gauge.done = work.activity->done;
     gauge.total = work.activity->total;

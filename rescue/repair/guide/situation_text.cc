@@ -289,7 +289,8 @@ void SayNothingToDo(const Situation& situation, Description& description) {
     description.Say("The database is full, so etcd refuses writes.", Style::kBad);
   if (cause != nullptr && cause->severity < causes::Severity::kWarning)
     SayCure(*cause, description);
-  std::ranges::move(BootLines(outcome), std::back_inserter(description.notice));
+  description.notice =
+      outcome.former ? DescribeResult(situation, outcome).notice : BootLines(outcome);
 }
 
 void SayOtherCure(const Situation& situation, Description& description) {

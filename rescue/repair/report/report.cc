@@ -389,8 +389,9 @@ std::vector<AnswerLine> LossDetails(const etcd::PlanFacts& facts) {
   const etcd::PlanText text = etcd::DescribeFacts(facts);
   std::vector<AnswerLine> lines;
   List(lines, "lost", text.lost);
-  List(lines, facts.loses_data() ? "lost" : "because", text.lost_details);
+  if (facts.loses_data()) List(lines, "lost", text.lost_details);
   List(lines, "may return", text.may_return);
+  if (!facts.loses_data()) List(lines, "because", text.lost_details);
   List(lines, "at risk", text.at_risk);
   for (const etcd::Harm harm : etcd::kHarms) {
     for (const auto& [key, its_harm] : facts.affected_keys.names) {

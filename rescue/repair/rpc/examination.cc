@@ -64,13 +64,8 @@ guide::Description DescribeForClient(const guide::Situation& situation) {
   const std::optional<guide::Proposal>& proposal = situation.chosen().proposal;
   const Verdict verdict = situation.assessment.verdict;
   if (verdict == Verdict::kNothingToDo && proposal->outcome.former) {
-    const guide::Description result = DescribeResult(situation, proposal->outcome);
-    std::erase_if(description.notice,
-                  [](const guide::Line& line) { return line.style == guide::Style::kGood; });
-    add({guide::Text("")});
-    add(result.body);
-    add({guide::Text("")});
-    add(result.notice);
+    description.Say("");
+    description.Say(DescribeResult(situation, proposal->outcome).body);
   } else if (proposal && (verdict == Verdict::kRepair || verdict == Verdict::kNoData)) {
     add(ReadOnlyLines(situation));
     const auto& disk = proposal->outcome.disk;

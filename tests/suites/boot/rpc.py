@@ -10,9 +10,9 @@ from etcdlab.tier import REPOSITORY
 PATIENCE = 600
 
 
-def client(address, *words):
+def client(address, *words, stdin=subprocess.DEVNULL):
     return subprocess.Popen([sys.executable, os.path.join(REPOSITORY, "image/rescue-client"), "--timeout", str(PATIENCE), "--json",
-                             address, *words], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+                             address, *words], stdin=stdin, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
 
 
 def ended(running, child, status, *texts):

@@ -18,7 +18,7 @@ import wizard_scenes  # wizard_cases has put its directory on the path
 # For each fault: what the screens say.
 CONFIRM_SAYS = {
     "larger": ["the disk is larger than its file system", "Type rescue"],
-    "current-log": ["most space is used by", "Deleted the current log /var/log/messages", "Type accept"],
+    "current-log": ["most space is used by", "To delete the current log /var/log/messages", "Type accept"],
     "database": ["member/snap/db failed the disk's integrity check", "Type accept"],
     "wal": ["failed the disk's integrity check", "Kept every acknowledged write", "Type accept"],
 }

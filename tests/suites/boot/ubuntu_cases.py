@@ -6,10 +6,12 @@ import os
 import subprocess
 
 from etcdlab import check, disks, process, versions
+from etcdlab.ssh_console import SshConsole
 
 import disaster
 import vm
 from cases import BOOT_PATIENCE, OFF_PATIENCE, done
+from rpc import client, ended
 from wizard_cases import SerialLine, from_situation_to_done
 
 HOST, MIB = "cp-1", 160
@@ -63,7 +65,20 @@ def in_the_wizard(bench):
     return "found by its node's name, rescued at 80x24"
 
 
+def by_the_client(bench):
+    """The guides' test of success holds without Constellation, too."""
+    ubuntu = Ubuntu(bench)
+    disaster.write(bench.path("word"), "rescue\n")
+    with (vm.Vm(bench.machine(direct=True, disks=[ubuntu.image])) as running, SshConsole(bench.path("ssh"), running.type) as ssh,
+          open(bench.path("word"), "rb") as word):
+        running.tap = ssh.from_machine
+        ended(running, client(ssh.address(), "rescue", "--power-off", stdin=word), 0, "written and verified")
+    ubuntu.check_rescued()
+    return "rescued inside its logical volume"
+
+
 CASES = {
+    "ubuntu-disk-by-client": by_the_client,
     "ubuntu-disk-by-job": by_a_job,
     "ubuntu-disk-in-wizard": in_the_wizard,
 }

@@ -71,7 +71,7 @@ def follow_defaults(address):
 
 def statements(screen):
     """Returns the paragraphs before the question, each as one line."""
-    text = re.split(r"\n(?:Are |What do you want|Type \w+ to write|safe to boot)", screen)[0]
+    text = re.split(r"\n(?:Are |What do you want|Type \w+ to write)", screen)[0]
     return [" ".join(part.split()).replace(" (details: F3)", "") for part in text.split("\n\n") if part.strip()]
 
 
