@@ -97,6 +97,8 @@ Page BackupsPage(const Model& model) {
   page.Add(Choice{backups.empty() ? "Type the location of a backup"
                                   : "Type another location, or change settings"},
            [](Model& m) {
+             const std::optional<Proposal>& proposal = m.chosen().proposal;
+             if (!m.form.restores_backup && proposal) m.form = FormFor(proposal->asked);
              if (!m.form.restores_backup)
                m.form = FormFor(ChangeToRestore(m.chosen(), session::Source::Restore("")));
              return Open(m, Screen::kSettings);

@@ -4,6 +4,7 @@ import json
 import os
 import socket
 import subprocess
+import time
 
 import cloud_disks
 import in_guest
@@ -47,10 +48,10 @@ def type_on_console(address, *dialogue):
         console.connect(address)
         for keys, text in dialogue:
             console.sendall(keys.encode())
-            seen = b""
+            seen, deadline = b"", time.monotonic() + PATIENCE
             while text.encode() not in seen:
                 seen += (more := console.recv(65536))
-                check(more, f"the console was closed before {text!r}")
+                check(more and time.monotonic() < deadline, f"the console has not shown {text!r}: {seen[:4000]!r}")
 
 
 def check_serves(bench, image):
