@@ -248,10 +248,8 @@ void Console::ShowView(const View& view, Model* in_charge, bool everything) {
 }
 
 void Console::PrintMirror(const View& view) {
-  std::string text;
-  for (const auto& line : view.body) text += ToUtf8(ToCells(line.text)) + "\n";
-  for (const auto& line : view.notice) text += line.text + "\n";
-  text += view.question + " ";
+  const std::string text =
+      line_mode.Format(view.body) + line_mode.Format(view.notice) + view.question + " ";
   if (text == mirror_shown) return;
   mirror_shown = text;
   Send("\n" + text);

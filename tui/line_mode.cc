@@ -103,6 +103,12 @@ constexpr std::string_view kToScreen = "screen";
 
 }  // namespace
 
+std::string LineMode::Format(const std::vector<Line>& lines) const {
+  std::string text;
+  Print(lines, width_, text);
+  return text;
+}
+
 std::optional<bool> YesOrNo(std::string_view text) {
   if (text == "y" || text == "yes") return true;
   if (text == "n" || text == "no") return false;

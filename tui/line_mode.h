@@ -22,6 +22,8 @@ class LineMode {
   // A key, from a terminal that echoes nothing by itself or from a pipe. `out` gets what is to be
   // printed about it: of what is typed and pasted only as much as may be seen.
   Effects Press(Model& model, const Key& key, std::string& out);
+  // Returns the lines as a view's body is printed.
+  std::string Format(const std::vector<Line>& lines) const;
 
  private:
   // The next line is (part of) a secret.

@@ -181,7 +181,7 @@ def by_a_program(bench):
         applied = call("status", {}, ())["final"]["report"]["plan"]
         check(applied["fingerprint"] == proposal["plan"]["fingerprint"], "another plan was applied")
         # A person at the console sees the steps, with their commands indented.
-        type_on_console(address, ("", "Press Enter"), ("\r", "\n       constellation recover"), ("n", "Nothing is running"))
+        type_on_console(address, ("", "Press Enter"), ("\r", "\n       constellation recover"), ("n\r", "Nothing is running"))
         power_off(address)
 
     bench.guest_with_line(WIZARD, talk, *images, seconds=in_guest.PLAY_SECONDS)
