@@ -61,7 +61,7 @@ void SayResult(const session::Outcome& outcome, Description& description) {
   if (outcome.nothing_to_do()) {
     // A report is kept only after the verification.
     const bool has_report = outcome.former && outcome.former->document.is_object();
-    result = has_report ? "That earlier rescue was written and verified" : "";
+    result = has_report ? "The last rescue was written and verified" : "";
   }
   if (outcome.leads == true) result += ", and etcd is running again";
   // They share a line, because the steps need the room.

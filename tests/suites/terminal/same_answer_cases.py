@@ -114,16 +114,32 @@ def power_off(address):
     converse(address, ["call", "power", '{"action": "power-off"}'], 0)
 
 
-def sealed_without_a_pin(names, bench):
-    """The better way is named but not taken, whether the sealed secret has unlocked its target or only its source."""
-    images = [aged_scenes.disk(bench, name) for name in names]
-    before, key = modified(images), tpm.image_key(bench, "image")
-    steps = f"""PIN= WRONG_PIN=\n{tpm.FUNCTIONS}
+def serve_with_sealed_secret(bench):
+    key = tpm.image_key(bench, "image")
+    return f"""PIN= WRONG_PIN=\n{tpm.FUNCTIONS}
         power_on /run/state
         rescue seal seal-secret --secret "$SECRET" {key} $KEEP --any-system --to nv
         stty -F /dev/ttyS0 raw -echo
         rescue serve serve --appliance --port /dev/ttyS0 $KEEP {key}
         power_off\n"""
+
+
+def sealed_is_enough(bench):
+    """Neither an older backup nor a corrupt member is a reason to ask for the master secret."""
+    images = [aged_scenes.disk(bench, name) for name in ("third", "corrupt", "old-backup")]
+
+    def talk(address):
+        text = converse(address, ["rescue", "--tpm", "--power-off"], 0, (PROMPT, "rescue\r"))
+        check("was rescued on /dev/ubda" in text and "PIN" not in text, text)
+
+    bench.guest_with_line(serve_with_sealed_secret(bench), talk, *images, seconds=in_guest.PLAY_SECONDS)
+    return "rescued with --tpm"
+
+
+def sealed_without_a_pin(names, bench):
+    """The better way is named but not taken, whether the sealed secret has unlocked its target or only its source."""
+    images = [aged_scenes.disk(bench, name) for name in names]
+    before = modified(images)
 
     def talk(address):
         text = converse(address, ["rescue", "--tpm"], 7)
@@ -132,7 +148,7 @@ def sealed_without_a_pin(names, bench):
         check("without a PIN" not in text and re.search(r"(of|backup) /dev/ubdb[^,]*, on /dev/ubda", text), text)
         power_off(address)
 
-    bench.guest_with_line(steps, talk, *images, seconds=in_guest.PLAY_SECONDS)
+    bench.guest_with_line(serve_with_sealed_secret(bench), talk, *images, seconds=in_guest.PLAY_SECONDS)
     check(modified(images) == before, "a disk was changed")
     return "refused with --tpm, and offered with the master secret"
 
@@ -191,6 +207,7 @@ def by_a_program(bench):
 ALL = {
     **{"same-answer-" + name: functools.partial(play, scene) for name, scene in SCENES.items()},
     "guided-by-a-program": by_a_program,
+    "guided-sealed-is-enough": sealed_is_enough,
     "guided-sealed-target": functools.partial(sealed_without_a_pin, ["stale", "new-backup"]),
     "guided-sealed-source": functools.partial(sealed_without_a_pin, ["corrupt-unencrypted", "stale"]),
     "guided-released-client": functools.partial(other_releases, True),
