@@ -3,6 +3,7 @@
 #include <filesystem>
 
 #include "rescue/common/base/command.h"
+#include "rescue/common/base/text_encoding.h"
 #include "rescue/programs/toolbox/whole_command.h"
 
 namespace rescue::cli {
