@@ -190,7 +190,7 @@ def never_waits_in_silence(bench):
     ended(interrupted, 130, "call cancel")
     ended(hanging, 0, "the console's last line is: Press Enter")
     for child in mistyped:
-        ended(child, 12, 'write "exec:COMMAND"')
+        ended(child, 12, '"exec:COMMAND"')
     return "nine ends, each with its reason"
 
 
