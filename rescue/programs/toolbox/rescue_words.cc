@@ -43,7 +43,7 @@ std::string Repeat(const Typed& line, const std::vector<std::string>& words, con
   return fmt::format("etcd-rescue {}{}", verb, RepeatArguments(line, words, verb, way));
 }
 
-// What a plan names has to be there for whoever applies it in another folder.
+// Makes the paths absolute, because a saved plan may be applied from another directory.
 void NameInFull(session::Request& request) {
   std::string source = request.change.source.name();
   std::vector<std::string*> paths = {&request.journal_directory, &source};
