@@ -17,9 +17,9 @@ Effects ChooseBackup(Model& model, const std::string& from) {
 
 Choice DescribeBackup(const FoundBackup& backup, bool names_member, bool is_stranger) {
   Choice choice{fmt::format("{} on {}", Printable(backup.path), backup.disk)};
-  choice.details = {
-      Text(fmt::format("{} {}, {}", backup.is_directory ? "newest snapshot" : "snapshot",
-                       guide::DescribeTime(backup.made, backup.by_file), FormatSize(backup.size)))};
+  choice.details = {Text(
+      fmt::format("{} {}, {}", backup.is_directory ? "newest snapshot" : "snapshot",
+                  backup::DescribeTime(backup.made, backup.by_file), FormatSize(backup.size)))};
   if (!names_member || backup.members.empty()) return choice;
   const std::string member =
       causes::NameOf(std::ranges::min(backup.members, {}, &raftlog::Member::name));

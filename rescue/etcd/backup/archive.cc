@@ -8,6 +8,8 @@ namespace {
 constexpr std::size_t kTarBlock = 512;
 constexpr std::size_t kFirstBytes = 2 * kTarBlock;
 constexpr std::size_t kMostEntries = 10'000;
+constexpr std::string_view kGzipMagic = "\x1F\x8B";
+constexpr std::string_view kZipMagic = "PK\x03\x04";
 
 // What another program has to unpack: its library would be larger than this one's gain.
 struct Packer {
@@ -50,14 +52,90 @@ std::unexpected<Error> IsDataDirectory(std::string_view shown, const Prose& how)
               how);
 }
 
-// A name of a file within a data directory.
-bool IsOfMember(std::string_view name) { return name.ends_with("member/snap/db"); }
-
-std::unexpected<Error> Nothing(std::string_view shown) {
-  return Fail(ErrorKind::kUsage, "no-backup",
-              fmt::format("restore from {}: the archive contains no etcd snapshot", shown),
-              "specify a file created by etcdctl snapshot save or by the cluster's backup job");
+// Returns the name of the program whose output begins like this, or an empty string.
+std::string_view PackerOf(std::string_view start) {
+  if (start.starts_with(kGzipMagic)) return "gzip";
+  if (start.starts_with(kZipMagic)) return "zip";
+  for (const Packer& packer : kPackers) {
+    if (start.starts_with(packer.start)) return packer.name;
+  }
+  return {};
 }
+
+// The entries of one archive that are backups, or may be.
+class ArchiveEntries {
+ public:
+  ArchiveEntries(std::string_view shown, bool is_zip)
+      : shown_(shown),
+        unpack_((is_zip ? "unzip " : "tar -xf ") + ShellWord(shown)),
+        directory_option_(is_zip ? "-d" : "-C") {}
+
+  void Add(std::string_view name, ByteView first, const OpenOptions& options) {
+    if (StartsAsBackend(first)) {
+      snapshots_.emplace_back(name);
+      options_ = options;
+    } else if (const std::string_view packer = PackerOf(AsText(first)); !packer.empty()) {
+      AddOpaque(name, fmt::format("is compressed or encrypted with {}", packer));
+    } else if (ParseObjectName(LastName(name))) {
+      AddOpaque(name, "is part of a backup store");
+    }
+  }
+  void AddOpaque(std::string_view name, std::string reason) {
+    opaque_.emplace_back(name, std::move(reason));
+  }
+  bool has_snapshot() const { return !snapshots_.empty(); }
+
+  std::unexpected<Error> AskToUnpack(std::string_view reason) const {
+    return Fail(ErrorKind::kUsage, "packed", fmt::format("restore from {}: {}", shown_, reason),
+                "unpack the archive, then restore from the new directory: " +
+                    AsCommand(fmt::format("mkdir -m 700 unpacked && {} {} unpacked", unpack_,
+                                          directory_option_)));
+  }
+
+  Result<OpenOptions> OnlySnapshot() const {
+    constexpr std::size_t kMaxNames = 10;
+    if (!has_snapshot()) return RefuseWithoutSnapshot();
+    const std::string& first = snapshots_.front();
+    if (first.ends_with("member/snap/db")) {
+      const std::string directory = ParentPath(ParentPath(ParentPath(first)));
+      return IsDataDirectory(shown_, Offer("{}; then run: etcd-rescue plan {}", AsCommand(unpack_),
+                                           ShellWord(directory.empty() ? "." : directory)));
+    }
+    std::vector<std::string> names = snapshots_;
+    // OpenShift and others put an archive of certificates beside their snapshot.
+    for (const auto& [name, reason] : opaque_) {
+      if (name.contains(".db.") || ParseObjectName(LastName(name)) ||
+          WithoutDigits(LastName(name)).starts_with(WithoutDigits(LastName(first)))) {
+        names.push_back(name);
+      }
+    }
+    const std::size_t count = names.size();
+    if (count == 1) return options_;
+    names.resize(std::min(count, kMaxNames));
+    return AskToUnpack(fmt::format("the archive has {} backups: {}{}", count,
+                                   Printable(fmt::to_string(fmt::join(names, ", ")), 1200),
+                                   count > kMaxNames ? ", and others" : ""));
+  }
+
+ private:
+  std::unexpected<Error> RefuseWithoutSnapshot() const {
+    if (!opaque_.empty()) {
+      const auto& [name, reason] = opaque_.front();
+      return AskToUnpack(fmt::format("{} {}, and cannot be read inside the archive",
+                                     Printable(name, 200), reason));
+    }
+    return Fail(ErrorKind::kUsage, "no-backup",
+                fmt::format("restore from {}: the archive contains no etcd snapshot", shown_),
+                "specify a file created by etcdctl snapshot save or by the cluster's backup job");
+  }
+
+  std::string_view shown_;
+  std::string unpack_;
+  std::string_view directory_option_;
+  std::vector<std::string> snapshots_;
+  OpenOptions options_;
+  std::vector<std::pair<std::string, std::string>> opaque_;  // with the reason
+};
 
 // ---- .zip: what APPNOTE.TXT calls the central directory says where its entries are ----
 
@@ -98,34 +176,41 @@ struct ZipLocal {
 constexpr std::uint32_t kZipEnd = 0x06054b50;
 constexpr std::uint32_t kZipEntry = 0x02014b50;
 
-Result<Bytes> ZipDirectory(const ReadableFile& file) {
+// ZIP64 has this in place of a size or an offset.
+constexpr std::uint32_t kInExtra = ~std::uint32_t{0};
+constexpr std::string_view kIsZip64 = "the archive has the ZIP64 format";
+
+Result<Bytes> ZipDirectory(const ReadableFile& file, const ArchiveEntries& entries) {
   constexpr std::uint64_t kMostComment = 64 * kKiB;
   const std::uint64_t tail = std::min(file.size(), kMostComment + sizeof(ZipEnd));
   ASSIGN_OR_RETURN(const Bytes end, ReadExactly(file, file.size() - tail, tail));
   for (std::size_t at = end.size(); at-- > 0;) {
     const auto found = ByteReader(ByteView(end).subspan(at)).Read<ZipEnd>();
     if (!found || found->signature != kZipEnd) continue;
-    if (found->size > kMiB || std::uint64_t{found->offset} + found->size > file.size()) break;
+    if (found->offset == kInExtra) return entries.AskToUnpack(kIsZip64);
+    if (found->size > kMiB) return entries.AskToUnpack("the archive has too many entries");
+    if (std::uint64_t{found->offset} + found->size > file.size()) break;
     return ReadExactly(file, found->offset, found->size);
   }
-  return Bytes();
+  Error error = entries.AskToUnpack("the zip archive is truncated or corrupt").error();
+  error.code = "no-backup";
+  error.hint = "download the file again, or use another backup";
+  return Fail(std::move(error));
 }
 
 Result<OpenOptions> FindInZip(const ReadableFile& file, const std::string& name,
                               std::string_view shown) {
-  const std::string unpack = fmt::format("unzip {}", ShellWord(shown));
-  ASSIGN_OR_RETURN(const Bytes directory, ZipDirectory(file));
+  ArchiveEntries entries(shown, /*is_zip=*/true);
+  ASSIGN_OR_RETURN(const Bytes directory, ZipDirectory(file, entries));
   ByteReader reader(directory);
   while (const auto entry = reader.Read<ZipEntry>()) {
     const ZipFile& packed = entry->file;
     const auto called = reader.Take(packed.name);
     if (entry->signature != kZipEntry || !called) break;
     (void)reader.Take(std::size_t{packed.extra} + entry->comment);
-    constexpr std::uint32_t kInExtra = ~std::uint32_t{0};  // larger than 4 GiB
-    const bool is_encrypted = (packed.flags & 1) != 0;
-    if (is_encrypted || packed.size == kInExtra || entry->offset == kInExtra) {
-      return Packed(shown, is_encrypted ? "zip and a password" : "the ZIP64 format", unpack);
-    }
+    if ((packed.flags & 1) != 0) return entries.AskToUnpack("the archive has a password");
+    if (packed.size == kInExtra || packed.plain == kInExtra || entry->offset == kInExtra)
+      return entries.AskToUnpack(kIsZip64);
     ASSIGN_OR_RETURN(const Bytes local, ReadExactly(file, entry->offset, sizeof(ZipLocal)));
     const ZipFile header = ByteReader(local).Read<ZipLocal>()->file;
     OpenOptions options{Compression::kNone, packed.plain, name};
@@ -135,19 +220,18 @@ Result<OpenOptions> FindInZip(const ReadableFile& file, const std::string& name,
     if (packed.method == kDeflated) {
       options.compression = Compression::kDeflate;
     } else if (packed.method != 0) {
+      entries.AddOpaque(AsText(*called), "is compressed with a method other than deflate");
       continue;
     }
     if (packed.size == 0) continue;
     const auto first = OpenObject(file, options)->ReadUpTo(kFirstBytes);
-    if (!first || !StartsAsBackend(*first)) continue;
-    if (IsOfMember(AsText(*called))) {
-      return IsDataDirectory(
-          shown, AsCommand(unpack) +
-                     "; then run `etcd-rescue plan` on the directory that contains member/");
+    if (first) {
+      entries.Add(AsText(*called), *first, options);
+    } else {
+      entries.AddOpaque(AsText(*called), "is corrupt");
     }
-    return options;
   }
-  return Nothing(shown);
+  return entries.OnlySnapshot();
 }
 
 // ---- .tar ----
@@ -171,45 +255,50 @@ std::uint64_t TarNumber(std::string_view field) {
   return number;
 }
 
-Result<OpenOptions> FindInTar(const ReadableFile& file, OpenOptions options,
-                              std::string_view shown) {
-  OpenOptions whole = options;
-  whole.limit = ~std::uint64_t{0};
-  const auto source = OpenObject(file, whole);
-  std::uint64_t at = 0;
-  const auto read = [&](std::uint64_t count) -> Result<Bytes> {
-    ASSIGN_OR_RETURN(Bytes bytes, source->ReadUpTo(count));
-    at += bytes.size();
-    return bytes;
+Result<OpenOptions> FindInTar(const ReadableFile& file, OpenOptions options, std::string_view shown,
+                              ArchiveSearch search) {
+  options.limit = ~std::uint64_t{0};
+  const auto source = OpenObject(file, options);
+  std::uint64_t position = 0;  // of `source`
+  // Offsets only grow. The result is short at the end of the archive.
+  const auto read = [&](std::uint64_t offset, std::uint64_t count) -> Result<Bytes> {
+    if (options.compression == Compression::kNone) {
+      offset = std::min(offset, file.size());
+      return ReadExactly(file, offset, std::min(count, file.size() - offset));
+    }
+    while (position < offset) {
+      ASSIGN_OR_RETURN(const Bytes skipped,
+                       source->ReadUpTo(std::min<std::uint64_t>(offset - position, kMiB)));
+      if (skipped.empty()) return Bytes();
+      position += skipped.size();
+    }
+    position += count;
+    return source->ReadUpTo(count);
   };
-  for (std::size_t entries = 0; entries < kMostEntries; ++entries) {
-    ASSIGN_OR_RETURN(const Bytes header, read(kTarBlock));
-    if (!StartsAsTar(header)) break;
+  ArchiveEntries entries(shown, /*is_zip=*/false);
+  std::uint64_t at = 0;
+  for (std::size_t count = 0; count < kMostEntries; ++count) {
+    ASSIGN_OR_RETURN(const Bytes header, read(at, kTarBlock));
+    if (!StartsAsTar(header)) return entries.OnlySnapshot();
     const std::string_view text = AsText(header);
     const std::string name(text.substr(0, std::min<std::size_t>(text.find('\0'), 100)));
     constexpr std::size_t kSizeAt = 124;
     constexpr std::size_t kTypeAt = 156;
     const std::uint64_t size = TarNumber(text.substr(kSizeAt, 12));
-    const bool is_file = text[kTypeAt] == '0' || text[kTypeAt] == '\0';
-    const std::uint64_t begin = at;
-    ASSIGN_OR_RETURN(const Bytes first, read(std::min<std::uint64_t>(size, kFirstBytes)));
-    if (is_file && StartsAsBackend(first)) {
-      if (IsOfMember(name)) {
-        return IsDataDirectory(shown, Offer("{}; then run: etcd-rescue plan {}",
-                                            AsCommand("tar -xf " + ShellWord(shown)),
-                                            ShellWord(ParentPath(ParentPath(ParentPath(name))))));
-      }
-      options.plain = {begin, size};
+    if (text[kTypeAt] == 'S' || name.contains("GNUSparseFile"))
+      return entries.AskToUnpack(Printable(name, 200) + " is stored as a sparse file");
+    at += kTarBlock;
+    if (text[kTypeAt] == '0' || text[kTypeAt] == '\0') {
+      ASSIGN_OR_RETURN(const Bytes first, read(at, std::min<std::uint64_t>(size, kFirstBytes)));
+      options.plain = {at, size};
       options.limit = size;
-      return options;
+      entries.Add(name, first, options);
     }
-    const std::uint64_t end = begin + (size + kTarBlock - 1) / kTarBlock * kTarBlock;
-    while (at < end) {
-      ASSIGN_OR_RETURN(const Bytes skipped, read(std::min<std::uint64_t>(end - at, kMiB)));
-      if (skipped.empty()) return Nothing(shown);
-    }
+    if (search == ArchiveSearch::kFirstSnapshot && entries.has_snapshot())
+      return entries.OnlySnapshot();
+    at += (size + kTarBlock - 1) / kTarBlock * kTarBlock;
   }
-  return Nothing(shown);
+  return entries.AskToUnpack("the archive has too many entries");
 }
 
 }  // namespace
@@ -222,12 +311,12 @@ bool StartsAsBackend(ByteView first_bytes) {
 }
 
 Result<OpenOptions> FindSnapshot(const ReadableFile& file, const std::string& name,
-                                 std::string_view shown) {
+                                 std::string_view shown, ArchiveSearch search) {
   OpenOptions options{Compression::kNone, file.size(), name};
   ASSIGN_OR_RETURN(Bytes first, OpenObject(file, options)->ReadUpTo(kFirstBytes));
   if (StartsAsBackend(first)) return options;
   std::string_view start = AsText(first);
-  if (start.starts_with("PK\x03\x04")) return FindInZip(file, name, shown);
+  if (start.starts_with(kZipMagic)) return FindInZip(file, name, shown);
   for (const auto& [magic, packer, command] : kPackers) {
     if (!start.starts_with(magic)) continue;
     return Packed(shown, packer, fmt::format(fmt::runtime(command), ShellWord(shown)));
@@ -240,14 +329,20 @@ Result<OpenOptions> FindSnapshot(const ReadableFile& file, const std::string& na
             shown),
         "stop K3s, copy the file to server/db/state.db, and start K3s again");
   }
-  options.compression = start.starts_with("\x1F\x8B") ? Compression::kGzip : CompressionOf(name);
+  options.compression = start.starts_with(kGzipMagic) ? Compression::kGzip : CompressionOf(name);
+  bool is_unpacked = false;
   if (options.compression != Compression::kNone) {
     OpenOptions beginning = options;
     beginning.limit = kFirstBytes + 1;
     const auto plain = OpenObject(file, beginning)->ReadUpTo(kFirstBytes);
     if (plain) first = *plain;
+    is_unpacked = plain && options.compression == Compression::kGzip;
   }
-  if (StartsAsTar(first)) return FindInTar(file, options, shown);
+  if (StartsAsTar(first)) return FindInTar(file, options, shown, search);
+  if (const auto inner = PackerOf(AsText(first)); is_unpacked && !inner.empty()) {
+    return Packed(shown, fmt::format("{}, and then with gzip", inner),
+                  fmt::format("gzip -dc {} > unpacked", ShellWord(shown)));
+  }
   return options;
 }
 

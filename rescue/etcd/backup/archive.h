@@ -6,11 +6,16 @@
 
 namespace rescue::backup {
 
+// A compressed tar file has to be read to its end to see that it has only one snapshot.
+enum class ArchiveSearch { kAllEntries, kFirstSnapshot };
+
 // How to open the snapshot in a file; `limit` is left to the caller. `shown` is the file as the
-// operator named it. Errors (kUsage): "packed" for what has to be unpacked by another program, with
-// its command; "not-etcd" for another database; "data-directory" for an archive of one.
+// operator named it. Errors (kUsage): "packed" for what has to be unpacked by another program, such
+// as an archive of several backups, with its command; "not-etcd" for another database;
+// "data-directory" for an archive of one.
 Result<OpenOptions> FindSnapshot(const ReadableFile& file, const std::string& name,
-                                 std::string_view shown);
+                                 std::string_view shown,
+                                 ArchiveSearch search = ArchiveSearch::kAllEntries);
 
 // Of the first bytes of a file: true for a backend of etcd.
 bool StartsAsBackend(ByteView first_bytes);

@@ -15,6 +15,7 @@ json Paths(const std::vector<StoreObject>& objects) {
 
 std::string TimeText(std::int64_t seconds) {
   constexpr std::int64_t kYear10000 = 253'402'300'800;
+  if (seconds == 0) return "unknown";
   if (seconds < 0 || seconds >= kYear10000) return fmt::format("{}", seconds);
   return FormatTime(seconds, "%FT%TZ");
 }

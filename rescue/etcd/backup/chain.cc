@@ -147,8 +147,8 @@ const StoreObject& HolderOf(const Chain& chain, std::uint64_t revision) {
 
 std::string Describe(const Chain& chain) {
   const Moment moment = MomentOf(chain, chain.reachable);
-  return fmt::format("{} ({}revision {}, {})", chain.full.path,
-                     moment.at > 0 ? FormatTime(moment.at, "%F %H:%M UTC, ") : "", chain.reachable,
+  return fmt::format("{} ({}, revision {}, {})", chain.full.path,
+                     DescribeTime(moment.at, moment.by_file), chain.reachable,
                      FormatSize(chain.full.size));
 }
 
@@ -237,39 +237,49 @@ class Choice {
   }
 
   // Of two chains, by what both hold last: before that they may have been one.
-  Result<etcd::Relation> RelationWith(const Chain& chain, const etcd::KeyMatch& fulls) const {
-    if (fulls.different || !contents_.compare) return etcd::Relation::kForked;
+  Result<etcd::KeyMatch> MatchEnds(const Chain& chain, const etcd::KeyMatch& fulls) const {
+    if (fulls.different || !contents_.compare) return fulls;
     const std::uint64_t last = std::min(best_->reachable, chain.reachable);
     const StoreObject& ours = HolderOf(*best_, last);
     const StoreObject& theirs = HolderOf(chain, last);
-    if (ours == best_->full && theirs == chain.full) return etcd::RelationOf(fulls);
+    if (ours == best_->full && theirs == chain.full) return fulls;
     ASSIGN_OR_RETURN(etcd::KeyMatch ends, contents_.compare(ours, theirs));
     ends.identical += fulls.identical;
-    return etcd::RelationOf(ends);
+    return ends;
   }
 
   // With one that is older by time.
   Status Compare(Chain chain) {
     const auto fulls =
         contents_.compare ? contents_.compare(best_->full, chain.full) : etcd::KeyMatch();
-    auto relation = fulls ? RelationWith(chain, *fulls) : Fail(fulls.error());
-    if (!relation) {
-      passed_over_.push_back({chain.full, std::move(relation).error()});
+    auto ends = fulls ? MatchEnds(chain, *fulls) : fulls;
+    if (!ends) {
+      passed_over_.push_back({chain.full, std::move(ends).error()});
       return {};
+    }
+    const auto relation = contents_.compare ? etcd::RelationOf(*ends) : etcd::Relation::kForked;
+    // Both sides of a rollback have the same old records. The higher revision wins against a later
+    // time only if that backup also has the other's last write.
+    if (relation == etcd::Relation::kOneHistory && chain.reachable > best_->reachable &&
+        TimeOf(chain) < TimeOf(*best_) && ends->agreed < best_->reachable) {
+      return AskWhich(
+          fmt::format("{} has the latest time, but {} has a higher revision. Either the "
+                      "cluster was rolled back in between, or the times are misleading",
+                      Describe(*best_), Describe(chain)),
+          *best_, chain);
     }
     const bool is_other_cluster = fulls->different && !fulls->has_common_past();
     // The times and the revisions disagree, and the records do not show which are right.
     const bool is_undecided =
-        *relation == etcd::Relation::kUnknown && chain.reachable > best_->reachable;
+        relation == etcd::Relation::kUnknown && chain.reachable > best_->reachable;
     // A store of etcdbrctl's is of one etcd, whatever that went back to.
     if ((is_other_cluster || is_undecided) && chain.full.is_loose) {
-      return Fail(
-          ErrorKind::kUsage, "several-clusters",
-          fmt::format("choose a backup: the latest backup, {}, {} from a different cluster than {}",
+      return AskWhich(
+          fmt::format("the latest backup, {}, {} from a different cluster than {}",
                       Describe(*best_), is_undecided ? "may be" : "is", Describe(chain)),
-          Offer("[specify which backup to use: {} or {}]", OptionFor(chain), OptionFor(*best_)));
+          chain, *best_);
     }
-    if (*relation != etcd::Relation::kOneHistory) {
+    if (relation != etcd::Relation::kOneHistory) {
       if (LeadsToStray(chain.full) && TimeOf(chain) > TimeOf(*best_)) std::swap(*best_, chain);
       const std::uint64_t known = std::max(best_->reachable, other_ ? other_->reachable : 0);
       if (chain.reachable > known) {
@@ -284,6 +294,11 @@ class Choice {
       best_ = std::move(chain);
     }
     return {};
+  }
+
+  Status AskWhich(const std::string& doubt, const Chain& one, const Chain& other) const {
+    return Fail(ErrorKind::kUsage, "several-clusters", "choose a backup: " + doubt,
+                Offer("[specify which backup to use: {} or {}]", OptionFor(one), OptionFor(other)));
   }
 
   // How it is asked for.

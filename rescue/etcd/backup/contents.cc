@@ -46,7 +46,7 @@ Result<std::deque<KnownWrite>> LastWrites(const FileView& files, const StoreObje
 }
 
 etcd::KeyMatch MatchOfWrite(const KnownWrite& write, bool is_same) {
-  return is_same ? etcd::KeyMatch{.identical = 1}
+  return is_same ? etcd::KeyMatch{.agreed = write.revision.main, .identical = 1}
                  : etcd::KeyMatch{.different = write.revision.main};
 }
 
@@ -64,7 +64,12 @@ Result<etcd::KeyMatch> CompareDeltas(const FileView& files, const StoreObject& o
 
 class Snapshots {
  public:
-  explicit Snapshots(const FileView& files) : files_(files) {}
+  Snapshots(const FileView& files, std::string root, std::string named)
+      : files_(files), root_(std::move(root)), named_(std::move(named)) {}
+
+  std::string Name(const StoreObject& object) const {
+    return NameBelow(named_, root_, object.path);
+  }
 
   Result<std::uint64_t> Held(const StoreObject& full) {
     ASSIGN_OR_RETURN(const auto snapshot, Open(full));
@@ -113,9 +118,9 @@ class Snapshots {
     return snapshot;
   }
 
-  static Status Read(OpenSnapshot& snapshot) {
+  Status Read(OpenSnapshot& snapshot) const {
     const std::string& path = snapshot.object.path;
-    ASSIGN_OR_RETURN(snapshot.file, OpenFull(*snapshot.files, path));
+    ASSIGN_OR_RETURN(snapshot.file, OpenFull(*snapshot.files, path, Name(snapshot.object)));
     ASSIGN_OR_RETURN(const auto found, JudgeSnapshot(*snapshot.file, {.read = false}));
     if (found.verdict != Verdict::kNoTrailer) {
       RETURN_IF_ERROR(
@@ -149,19 +154,20 @@ class Snapshots {
   }
 
   const FileView& files_;
+  std::string root_;
+  std::string named_;
   std::array<Shared, 2> last_;
 };
 
 }  // namespace
 
 Contents ReadContents(const FileView& files, std::string root, std::string named) {
-  const auto snapshots = std::make_shared<Snapshots>(files);
+  const auto snapshots = std::make_shared<Snapshots>(files, std::move(root), std::move(named));
   return {
       .held = [snapshots](const StoreObject& full) { return snapshots->Held(full); },
       .compare = [snapshots](const StoreObject& one,
                              const StoreObject& other) { return snapshots->Compare(one, other); },
-      .name = [root = std::move(root), named = std::move(named)](
-                  const StoreObject& object) { return NameBelow(named, root, object.path); }};
+      .name = [snapshots](const StoreObject& object) { return snapshots->Name(object); }};
 }
 
 }  // namespace rescue::backup

@@ -43,9 +43,8 @@ void EncryptionFinder::Look(ByteView piece) {
 
 std::string DescribeEncryption(std::string_view provider) {
   return fmt::format(
-      "Secrets in this backup are encrypted at rest ({}): before you run kubeadm init or start an "
-      "API server, restore the old control plane's --encryption-provider-config file{}; on K3s and "
-      "RKE2, the file is server/cred/encryption-config.json",
+      "Secrets in this backup are encrypted at rest ({}): on a new machine, restore the old "
+      "--encryption-provider-config file{} before you run kubeadm init or start an API server",
       provider, provider == "kms" ? " and its KMS plugin" : "");
 }
 

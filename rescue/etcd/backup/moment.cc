@@ -7,9 +7,21 @@
 namespace rescue::backup {
 namespace {
 
-std::string AgeText(std::int64_t seconds) {
-  const std::chrono::seconds age(seconds);
-  return age < std::chrono::minutes(2) ? "taken just now" : FormatAge(age) + " old";
+constexpr std::chrono::days kOneDay{1};
+
+// A name may have only a date.
+bool HasTimeOfDay(std::int64_t time, bool is_file_time) {
+  return is_file_time || (std::chrono::seconds(time) % kOneDay).count() != 0;
+}
+
+// Returns an empty string if the time is too vague for the age.
+std::string AgeText(const Moment& moment, std::chrono::seconds age) {
+  if (moment.by_file) {
+    return age < std::chrono::hours(1) ? "" : fmt::format(", at least {} old", FormatAge(age));
+  }
+  if (!HasTimeOfDay(moment.at, moment.by_file) && age < 2 * kOneDay) return {};
+  return age < std::chrono::minutes(2) ? ", taken just now"
+                                       : fmt::format(", {} old", FormatAge(age));
 }
 
 bool IsDigit(char c) { return std::isdigit(static_cast<unsigned char>(c)) != 0; }
@@ -27,6 +39,7 @@ std::optional<int> TakeNumber(std::string_view text, std::size_t& at, std::size_
 struct Date {
   int month = 0;
   int day = 0;
+  bool is_ambiguous = false;
 };
 std::optional<Date> DateOf(std::optional<int> month, std::optional<int> day) {
   if (!month || !day || *month < 1 || *month > 12 || *day < 1 || *day > 31) return std::nullopt;
@@ -57,33 +70,15 @@ std::optional<Date> DateBefore(std::string_view path, std::size_t at) {
   if (!first || IsDigit(path[next]) || path[next] != path[at - 1]) return std::nullopt;
   ++next;
   const auto second = TakeNumber(path, next, 2);
-  const auto date = DateOf(second, first);
-  return date ? date : DateOf(first, second);
+  auto date = DateOf(second, first);
+  if (!date) return DateOf(first, second);
+  date->is_ambiguous = first != second && DateOf(first, second);
+  return date;
 }
 
-}  // namespace
-
-etcd::Copy CopyOf(const Moment& moment) {
-  etcd::Copy copy =
-      etcd::CopyAtRevision("the backup", moment.keys ? moment.keys->revision : moment.revision);
-  copy.keys = moment.keys;
-  return copy;
-}
-
-std::string Describe(const Moment& moment, std::int64_t now) {
-  std::string text = "backup";
-  if (moment.at > 0) {
-    const bool this_year = FormatTime(moment.at, "%Y") == FormatTime(now, "%Y");
-    text += FormatTime(moment.at, this_year ? " of %-d %B %H:%M UTC" : " of %-d %B %Y %H:%M UTC");
-    if (moment.by_file) text += " (file modification time)";
-  }
-  if (moment.revision > 0) text += fmt::format(", revision {}", moment.revision);
-  if (moment.at > 0 && moment.at <= now) text += ", " + AgeText(now - moment.at);
-  return text;
-}
-
-std::int64_t TimeIn(std::string_view path) {
-  std::int64_t time = 0;
+// Returns nullopt without a date, and 0 for an ambiguous one.
+std::optional<std::int64_t> FindTime(std::string_view path) {
+  std::optional<std::int64_t> time;
   for (std::size_t at = 0; at < path.size(); ++at) {
     if (path[at] != '1' && path[at] != '2') continue;
     if (at > 0 && IsDigit(path[at - 1])) continue;
@@ -107,15 +102,47 @@ std::int64_t TimeIn(std::string_view path) {
       std::size_t behind = next;
       if (behind < path.size() && !IsDigit(path[behind])) ++behind;
       const auto number = TakeNumber(path, behind, 2);
-      if (!number) break;
+      if (!number || *number >= (field == &parts.tm_hour ? 24 : 60)) break;
       *field = *number;
       next = behind;
     }
-    time = ::timegm(&parts);
+    time = date->is_ambiguous ? 0 : ::timegm(&parts);
     at = next - 1;
   }
   return time;
 }
+
+}  // namespace
+
+etcd::Copy CopyOf(const Moment& moment) {
+  etcd::Copy copy =
+      etcd::CopyAtRevision("the backup", moment.keys ? moment.keys->revision : moment.revision);
+  copy.keys = moment.keys;
+  return copy;
+}
+
+std::string Describe(const Moment& moment, std::int64_t now) {
+  const bool this_year = FormatTime(moment.at, "%Y") == FormatTime(now, "%Y");
+  std::string date = FormatTime(moment.at, this_year ? "%-d %B" : "%-d %B %Y");
+  if (HasTimeOfDay(moment.at, moment.by_file)) date += FormatTime(moment.at, " %H:%M UTC");
+  std::string text = moment.at <= 0   ? "backup of unknown date"
+                     : moment.by_file ? fmt::format("backup (file modified {})", date)
+                                      : "backup of " + date;
+  if (moment.revision > 0) text += fmt::format(", revision {}", moment.revision);
+  if (moment.at > 0 && moment.at <= now)
+    text += AgeText(moment, std::chrono::seconds(now - moment.at));
+  return text;
+}
+
+std::string DescribeTime(std::int64_t time, bool is_file_time) {
+  if (time <= 0) return "date unknown";
+  return (is_file_time ? "file modified " : "made ") +
+         FormatTime(time, HasTimeOfDay(time, is_file_time) ? "%F %H:%M UTC" : "%F");
+}
+
+std::int64_t TimeIn(std::string_view path) { return FindTime(path).value_or(0); }
+
+bool HasDate(std::string_view path) { return FindTime(path).has_value(); }
 
 Moment MomentOf(const FileStatus& file, std::string_view path) {
   const std::int64_t named = TimeIn(path);

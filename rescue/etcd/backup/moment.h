@@ -21,9 +21,15 @@ etcd::Copy CopyOf(const Moment& moment);
 // As people speak of it: "backup of 21 November 08:55 UTC, revision 1234, 3 days old".
 std::string Describe(const Moment& moment, std::int64_t now);
 
+// "made 2026-11-21 08:55 UTC". A file's own time may be that of a copy, so it is called "modified".
+std::string DescribeTime(std::int64_t time, bool is_file_time);
+
 // The last time that a path names: "snapshot_2026-11-21_090812.db", "on-demand-cp-0-1795252080",
-// "2026-11-21T09:08:12Z-000001/etcd.backup.gz"; 0: none.
+// "2026-11-21T09:08:12Z-000001/etcd.backup.gz". Returns 0 if there is none, or if the day and the
+// month could be swapped, as in "05-12-2026".
 std::int64_t TimeIn(std::string_view path);
+// Whether the path has a date, even an ambiguous one.
+bool HasDate(std::string_view path);
 
 // Of a single file, by its whole path.
 Moment MomentOf(const FileStatus& file, std::string_view path);

@@ -80,7 +80,10 @@ Result<etcd::KeyMatch> MatchSnapshots(const bolt::Database& one, const bolt::Dat
   for (std::uint64_t count = kFirstRevisions; count < kMaxRevisions && !newest.different;
        count *= 2) {
     ASSIGN_OR_RETURN(newest, MatchRevisions(one, other, etcd::Excess(end, count), end));
-    if (!newest.different && (newest.identical > 0 || count >= end)) return newest;
+    if (newest.different || (newest.identical == 0 && count < end)) continue;
+    // The deletions after the last identical put were compared too, unless they are compacted.
+    if (newest.agreed >= (ours.latest > end ? ours : theirs).compacted) newest.agreed = end;
+    return newest;
   }
   ASSIGN_OR_RETURN(etcd::KeyMatch oldest, MatchOldest(one, other, end));
   if (newest.different) oldest.different = newest.different;

@@ -234,15 +234,11 @@ void ChooseBumpForSidecar(const Source& source, bool recommend, RestorePlan& res
             end, etcd::ChooseRevisionBump(revision, restore.options.bump_basis)));
 }
 
-void ExplainBackup(const Source& source, const etcd::PlanOptions& options, etcd::Plan& plan) {
+void ExplainBackup(const etcd::PlanOptions& options, etcd::Plan& plan) {
   plan.database.lists_again = options.bump() > 0 && (options.mark_compacted || options.compact);
   plan.database.misleads_clients = !plan.database.lists_again;
   plan.AddNote(
       "the cluster gets new IDs, so the old members cannot rejoin with their existing data");
-  if (source.deltas.empty()) return;
-  plan.AddNote(
-      "delta snapshots do not contain leases: if a key's lease was granted after the full "
-      "snapshot, the key keeps its lease ID and never expires");
 }
 
 }  // namespace
@@ -356,7 +352,8 @@ Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* 
   kept = {restore.carries_log ? etcd::Kept::Source::kBackupAndWal : etcd::Kept::Source::kBackup,
           source.base_path, source.deltas.size()};
   if (has_member) kept.old_files = std::get<edit::Rename>(plan.edits.back()).to;
-  if (!restore.carries_log) ExplainBackup(source, restore.options, plan);
+  if (!restore.carries_log) ExplainBackup(restore.options, plan);
+  for (const Prose& line : source.skipped) plan.AddLastingWarning(line);
   for (const std::string& note : source.notes) plan.warnings.push_back(note);
   return restore;
 }

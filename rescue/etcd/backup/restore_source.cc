@@ -1,7 +1,6 @@
 #include "rescue/etcd/backup/restore_source.h"
 
 #include "rescue/etcd/backup/archive.h"
-#include "rescue/etcd/backup/encryption_finder.h"
 #include "rescue/etcd/bolt/database.h"
 #include "rescue/etcd/mvcc/key_record.h"
 
@@ -20,7 +19,9 @@ Status SetBase(const std::string& path, Source& source) {
   source.base_path = path;
   source.base_revision.reset();
   ASSIGN_OR_RETURN(const auto stored, source.files->Open(path));
-  ASSIGN_OR_RETURN(source.base, FindSnapshot(*stored, path, source.label));
+  const std::string shown =
+      source.store ? NameBelow(source.label, source.root, path) : source.label;
+  ASSIGN_OR_RETURN(source.base, FindSnapshot(*stored, path, shown));
   source.base_size = stored->size();
   ASSIGN_OR_RETURN(source.backend_bytes, DeclaredBackendSize(*stored, source.base));
   if (!source.base.is_bare()) {
@@ -43,7 +44,8 @@ Status TakeChain(const Chain& chain, Source& source) {
   source.deltas = chain.deltas;
   source.target = chain.target;
   source.moment = MomentOf(chain, chain.target);
-  source.notes = chain.warnings;
+  source.skipped = chain.warnings;
+  source.notes.clear();
   if (chain.newest > chain.target) {
     source.notes.push_back(
         fmt::format("the backups reach revision {}; the restore stops at revision {}, as requested",
@@ -74,8 +76,9 @@ Status NoteOthers(const std::vector<PassedOver>& unlisted, const Chain& chain, S
   for (const auto& [object, reason] : passed_over) {
     if (object.name.created <= chain.full.name.created) continue;
     if (IsReadError(reason)) return Fail(reason);
-    source.notes.push_back(
-        fmt::format("skipped the newer backup {}: {}", object.path, reason.message));
+    source.skipped.push_back(
+        fmt::format("skipped the newer backup {}: {}", object.path,
+                    IsTemporaryName(object.path) ? "it is not finished" : reason.message));
   }
   return {};
 }
@@ -106,7 +109,7 @@ void NoteMember(const std::string& path, Source& source) {
   }
   const std::uint64_t taken = std::max(source.target, source.base_revision.value_or(0));
   if (!latest || *latest <= taken || source.base_path == backend) return;
-  source.notes.push_back(fmt::format(
+  source.skipped.push_back(fmt::format(
       "the member/ directory next to the backup has newer data (revision {} plus its WAL); to keep "
       "that data, run: etcd-rescue plan {}",
       *latest, ShellWord(source.label)));
@@ -153,9 +156,6 @@ Result<Verified> VerifyAll(const Source& source, const SourceProgress& progress,
   RETURN_IF_ERROR(AcceptBase(source, verified.base));
   ASSIGN_OR_RETURN(verified.restored.backend, etcd::ReadBackend(*plain, source.base_path));
   verified.node = SignsOfOrigin(*plain);
-  if (!verified.base.encryption.empty()) {
-    verified.notes.push_back(DescribeEncryption(verified.base.encryption));
-  }
   FollowOptions follow;
   follow.last = source.options.to_revision.value_or(follow.last);
   follow.progress = ProgressOf(source, progress);

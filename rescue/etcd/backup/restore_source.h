@@ -54,6 +54,7 @@ struct Source {
   std::optional<std::uint64_t> base_revision;
   Moment moment;                       // that the restore goes back to
   std::vector<Prose> notes;            // for people, one line each
+  std::vector<Prose> skipped;          // the same, about other backups that may be better
   std::uint64_t stored_bytes() const;  // of all that has to be read
   // Bytes of storage that the restored backend takes at most.
   std::uint64_t restored_bytes() const;

@@ -67,7 +67,7 @@ struct Start {
 Result<Start> ReadStart(const FileView& files, const std::string& path, const std::string& named) {
   ASSIGN_OR_RETURN(const auto file, files.Open(path));
   Start start;
-  ASSIGN_OR_RETURN(start.options, FindSnapshot(*file, path, named));
+  ASSIGN_OR_RETURN(start.options, FindSnapshot(*file, path, named, ArchiveSearch::kFirstSnapshot));
   ASSIGN_OR_RETURN(start.bytes, OpenObject(*file, start.options)->ReadUpTo(kEnoughBytes));
   return start;
 }
@@ -77,12 +77,6 @@ StoreObject LooseObject(const std::string& path, const FileStatus& status) {
   const Moment moment = MomentOf(status, path);
   const ObjectName name{.created = moment.at};
   return {path, name, status.size, /*layout=*/0, /*is_loose=*/true, moment.by_file};
-}
-
-// A path without what differs from one backup to the next.
-std::string ShapeOf(std::string path) {
-  std::erase_if(path, [](char c) { return c >= '0' && c <= '9'; });
-  return path;
 }
 
 class Lister {
@@ -119,8 +113,11 @@ class Lister {
       if (!copies.empty() && path == copies.front()) has_snapshots = !stores_.empty();
       if (has_snapshots && !is_snapshot(path)) continue;
       if (has_names && !stores_.contains(PlaceOf(ParentPath(path)).prefix)) continue;
-      ASSIGN_OR_RETURN(const FileStatus status, view_.Stat(path));
-      StoreObject object = LooseObject(path, status);
+      const auto status = view_.Stat(path);
+      // A backup job may have renamed the file since it was listed.
+      if (!status && IsNotFound(status.error())) continue;
+      RETURN_IF_ERROR(status);
+      StoreObject object = LooseObject(path, *status);
       auto start = ReadAll(view_, [&](const FileView& files) {
         return ReadStart(files, path, NameBelow(named_, root_, path));
       });
@@ -217,13 +214,13 @@ class Lister {
     for (const auto& [prefix, store] : stores_) {
       for (const StoreObject& object : store.objects) {
         newest = std::max(newest, object.name.created);
-        shapes.insert(ShapeOf(object.path));
+        shapes.insert(WithoutDigits(object.path));
       }
     }
     std::erase_if(catalogue_.passed_over, [&](const PassedOver& each) {
       const std::string& path = each.object.path;
-      const bool is_named = each.reason.code == "packed" || TimeIn(LastName(path)) != 0 ||
-                            shapes.contains(ShapeOf(path));
+      const bool is_named = each.reason.code == "packed" || HasDate(LastName(path)) ||
+                            shapes.contains(WithoutDigits(path));
       return !is_named || each.object.name.created <= newest;
     });
   }
@@ -248,7 +245,7 @@ class Lister {
     } else if (!has_names || !HasNamedFull(stores_[beside])) {
       // kOps has a folder for each.
       const std::string folder = ParentPath(object.path);
-      const bool is_one_of_many = TimeIn(LastName(folder)) != 0;
+      const bool is_one_of_many = HasDate(LastName(folder));
       Add(is_one_of_many ? ParentPath(folder) : beside, std::move(object));
     }
     return {};
@@ -323,11 +320,9 @@ Result<Store> OnlyStore(Catalogue catalogue) {
     prefixes.push_back(store.prefix.empty() ? "the directory itself" : Printable(store.prefix));
   }
   return Fail(ErrorKind::kUsage, "several-stores",
-              fmt::format("found backups of {}: {}",
-                          Plural(catalogue.stores.size(), "# different etcd cluster",
-                                 "# different etcd clusters"),
+              fmt::format("found backups in {} directories: {}", prefixes.size(),
                           fmt::join(prefixes, ", ")),
-              "specify the directory of one cluster");
+              "specify one of these directories, or a snapshot in it");
 }
 
 }  // namespace rescue::backup

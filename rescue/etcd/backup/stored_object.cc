@@ -45,6 +45,8 @@ std::string_view TakePiece(std::string_view& text) {
 // Objects as streams of plain bytes.
 
 constexpr std::size_t kInputPiece = 64 * kKiB;
+constexpr int kLargestWindow = 15;
+constexpr int kGzipWindowBits = kLargestWindow + 16;
 
 Error Broken(std::string_view code, const std::string& name, const std::string& reason) {
   return {
@@ -298,10 +300,7 @@ class Decoded final : public ByteSource {
     const std::size_t got = static_cast<std::size_t>(room) - output.size();
     produced_ += got;
     into = into.subspan(got);
-    if (step == Step::kEnd) {
-      ended_ = true;
-      return ExpectNothingBehind();
-    }
+    if (step == Step::kEnd) return EndMember();
     if (step == Step::kCorrupt) {
       return Fail(Broken("object-corrupt", options_.name,
                          fmt::format("invalid {} data near byte {}", Name(options_.compression),
@@ -327,8 +326,15 @@ class Decoded final : public ByteSource {
     return step;
   }
 
-  Status ExpectNothingBehind() const {
-    if (stored_position() == end_) return {};
+  // A gzip file may have several members, as bgzip and `cat` write it (RFC 1952, 2.2).
+  Status EndMember() {
+    ended_ = stored_position() == end_;
+    if (ended_) return {};
+    if (input_.empty()) RETURN_IF_ERROR(Refill());
+    if (options_.compression == Compression::kGzip && AsText(input_).starts_with('\x1F')) {
+      decoder_ = std::make_unique<Inflate>(kGzipWindowBits);
+      return {};
+    }
     return Fail(Broken(
         "object-trailing-bytes", options_.name,
         fmt::format("the file has {} after the end of the {} data",
@@ -405,13 +411,12 @@ std::unique_ptr<ByteSource> OpenAll(const ReadableFile& file, OpenOptions option
   if (options.compression == Compression::kNone) {
     return std::make_unique<Plain>(file, std::move(options));
   }
-  constexpr int kLargestWindow = 15;
   std::unique_ptr<Decoder> decoder;
   if (options.compression == Compression::kLzw) {
     decoder = std::make_unique<Lzw>();
   } else {
     decoder =
-        std::make_unique<Inflate>(options.compression == Compression::kGzip   ? kLargestWindow + 16
+        std::make_unique<Inflate>(options.compression == Compression::kGzip   ? kGzipWindowBits
                                   : options.compression == Compression::kZlib ? kLargestWindow
                                                                               : -kLargestWindow);
   }
@@ -451,15 +456,22 @@ std::optional<ObjectName> FindObjectName(std::string_view file_name) {
   const std::string_view from = file_name.substr(start);
   const std::size_t end = from.find_first_not_of("0123456789-", 5);
   auto name = ParseObjectName(from.substr(0, end));
-  // Half of a download, or of a copy.
-  const bool is_part = std::ranges::any_of(
-      std::initializer_list<std::string_view>{".tmp", ".part", ".crdownload", ".download"},
-      [&](std::string_view ending) { return from.ends_with(ending); });
-  if (!name || is_part) return std::nullopt;
+  if (!name || IsTemporaryName(from)) return std::nullopt;
   for (const auto& [ending, compression] : kEndings) {
     if (from.find(ending) != std::string_view::npos) name->compression = compression;
   }
   return name;
+}
+
+bool IsTemporaryName(std::string_view file_name) {
+  return std::ranges::any_of(
+      std::initializer_list<std::string_view>{".tmp", ".part", ".crdownload", ".download"},
+      [&](std::string_view ending) { return file_name.ends_with(ending); });
+}
+
+std::string WithoutDigits(std::string path) {
+  std::erase_if(path, [](char c) { return c >= '0' && c <= '9'; });
+  return path;
 }
 
 Compression CompressionOf(std::string_view file_name) {

@@ -51,6 +51,12 @@ std::optional<ObjectName> ParseObjectName(std::string_view file_name);
 // is in it is proven when it is read.
 std::optional<ObjectName> FindObjectName(std::string_view file_name);
 
+// Whether the name is that of an unfinished download, copy or `etcdctl snapshot save`.
+bool IsTemporaryName(std::string_view file_name);
+
+// Returns a path without what differs from one backup of a job to the next.
+std::string WithoutDigits(std::string path);
+
 // By the ending of any file name: ".gz", ".zlib", ".Z", with or without ".final" after it.
 Compression CompressionOf(std::string_view file_name);
 

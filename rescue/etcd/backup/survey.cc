@@ -10,9 +10,11 @@ namespace {
 // How many stored bytes of an object were read.
 using ObjectProgress = std::function<void(std::uint64_t)>;
 
-Status SurveyFull(const FileView& files, SurveyedObject& found, const ObjectProgress& progress) {
+Status SurveyFull(const FileView& files, const Contents& contents, SurveyedObject& found,
+                  const ObjectProgress& progress) {
   const StoreObject& full = found.object;
-  ASSIGN_OR_RETURN(const auto file, OpenFull(files, full.path));
+  ASSIGN_OR_RETURN(const auto file,
+                   OpenFull(files, full.path, contents.name ? contents.name(full) : ""));
   JudgeOptions judge;
   judge.progress = [&](std::uint64_t done, std::uint64_t size) {
     // The digest, then perhaps the pages: no more than what is stored.
@@ -83,9 +85,10 @@ void FollowChain(const Contents& contents, StoreSurvey& survey) {
 
 }  // namespace
 
-Result<std::unique_ptr<ReadableFile>> OpenFull(const FileView& files, const std::string& path) {
+Result<std::unique_ptr<ReadableFile>> OpenFull(const FileView& files, const std::string& path,
+                                               const std::string& shown) {
   ASSIGN_OR_RETURN(auto file, files.Open(path));
-  ASSIGN_OR_RETURN(OpenOptions options, FindSnapshot(*file, path, path));
+  ASSIGN_OR_RETURN(OpenOptions options, FindSnapshot(*file, path, shown.empty() ? path : shown));
   if (!options.is_bare()) {
     ASSIGN_OR_RETURN(const std::uint64_t declared, DeclaredBackendSize(*file, options));
     if (declared > kMaxFullSize) {
@@ -115,9 +118,10 @@ Result<StoreSurvey> SurveyStore(const FileView& view, const Store& store, const 
   for (const auto& object : store.objects) {
     SurveyedObject& found = survey.objects.emplace_back(object, options.read);
     if (!found.read) continue;
-    const auto look = object.name.kind == ObjectKind::kFull ? SurveyFull : SurveyDelta;
-    Status read =
-        ReadAll(view, [&](const FileView& files) { return look(files, found, progress); });
+    Status read = ReadAll(view, [&](const FileView& files) {
+      return object.name.kind == ObjectKind::kFull ? SurveyFull(files, contents, found, progress)
+                                                   : SurveyDelta(files, found, progress);
+    });
     if (!read) found.problem = std::move(read).error();
     done += object.size;
     progress(0);

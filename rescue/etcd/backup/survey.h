@@ -41,6 +41,8 @@ Result<StoreSurvey> SurveyStore(const FileView& view, const Store& store, const 
 
 // A full, plain or compressed, as a file that can be read anywhere. No more is decompressed than fits
 // to what its own meta pages say. Errors: those of OpenSeekable and DeclaredBackendSize.
-Result<std::unique_ptr<ReadableFile>> OpenFull(const FileView& files, const std::string& path);
+// Printed commands call the file `shown`, if that is given.
+Result<std::unique_ptr<ReadableFile>> OpenFull(const FileView& files, const std::string& path,
+                                               const std::string& shown = {});
 
 }  // namespace rescue::backup

@@ -31,26 +31,29 @@ std::int64_t TimeOfRestorable(const session::OpenBackups& backups,
 
 // Returns whether two files look like the work of one backup job: they have the same extension, or
 // their names differ only in digits.
-bool IsNamedAlike(std::string one, std::string other) {
+bool IsNamedAlike(const std::string& path, const std::string& other_path) {
   const auto extension = [](const std::string& name) {
     return name.substr(std::min(name.rfind('.'), name.size()));
   };
-  for (std::string* const name : {&one, &other}) {
-    *name = LastName(*name);
-    std::erase_if(*name, [](char c) { return c >= '0' && c <= '9'; });
-  }
+  const std::string one = backup::WithoutDigits(LastName(path));
+  const std::string other = backup::WithoutDigits(LastName(other_path));
   return one == other || (extension(one).size() > 1 && extension(one) == extension(other));
 }
 
 // Describes a backup that is newer than the restorable one, and unusable. Empty if there is none.
-std::string FindNewerFailure(const FileView& files, const report::BackupListing& listing) {
+std::string FindNewerFailure(const session::OpenBackups& backups,
+                             const report::BackupListing& listing) {
   if (!listing.survey) return {};
+  const FileView& files = backups.files();
   const backup::StoreObject& full = listing.survey->chain->full;
   for (const backup::SurveyedObject& each : listing.survey->objects | std::views::reverse) {
-    if (each.problem && each.object.name.kind == backup::ObjectKind::kFull &&
+    if (each.problem && each.problem->code != "backup-unfinished" &&
+        each.object.name.kind == backup::ObjectKind::kFull &&
         each.object.name.created >= full.name.created) {
-      return fmt::format("{}, is truncated or corrupt: {}", Printable(each.object.path),
-                         each.problem->message);
+      return fmt::format(
+          "{}, {}: {}", Printable(each.object.path),
+          each.problem->code == "packed" ? "cannot be checked" : "is truncated or corrupt",
+          each.problem->message);
     }
   }
   // A file that does not even start like a snapshot is not listed as a backup.
@@ -63,6 +66,7 @@ std::string FindNewerFailure(const FileView& files, const report::BackupListing&
     if (made < std::pair(backup::MomentOf(*good, full.path).at, good->modified)) continue;
     // Beside the objects of etcd-backup-restore, intact snapshots are not listed either.
     if (status->size > 0 && !full.is_loose) continue;
+    if (backups.IsBeingWritten(file.path, status->size)) continue;
     return fmt::format("{}, is {}", Printable(file.path),
                        status->size == 0 ? "empty" : "truncated, or not a snapshot");
   }
@@ -77,8 +81,14 @@ Status CheckOpenBackups(const session::OpenBackups& backups, ValueCheck& values,
   };
   ASSIGN_OR_RETURN(const auto listing, session::ListBackups(backups, /*read=*/true));
   if (listing.newest.revision == 0) {
-    return concern(listing.obstacle ? listing.obstacle->message : "no restorable backup was found",
-                   save);
+    if (!listing.obstacle) return concern("no restorable backup was found", save);
+    const Error& obstacle = *listing.obstacle;
+    if (obstacle.code == "backup-unfinished" || obstacle.code == "packed") return Fail(obstacle);
+    return concern(
+        obstacle.message,
+        obstacle.code == "several-clusters"
+            ? "move the backups that are not of this cluster's current history to another directory"
+            : save);
   }
   const std::int64_t now = std::time(nullptr);
   readiness.backup_revision = listing.newest.revision;
@@ -93,12 +103,15 @@ Status CheckOpenBackups(const session::OpenBackups& backups, ValueCheck& values,
         "earlier restore",
         save);
   }
-  if (const std::string failure = FindNewerFailure(backups.files(), listing); !failure.empty()) {
+  if (const std::string failure = FindNewerFailure(backups, listing); !failure.empty()) {
     return concern(
         fmt::format("the newest backup, {}. An older backup has data up to {}", failure, reach),
         save);
   }
-  if (const std::int64_t age = now - readiness.backup_made; age > kMaxBackupAge) {
+  if (readiness.backup_made == 0) {
+    readiness.notes.emplace_back(
+        "the backup's age is unknown; put a date such as 2026-11-21 into its name");
+  } else if (const std::int64_t age = now - readiness.backup_made; age > kMaxBackupAge) {
     const bool is_days = age >= 2 * kSecondsPerDay;
     return concern(fmt::format("the newest backup is {} {} old ({}), so newer writes would be lost "
                                "if the disks failed",
@@ -106,7 +119,7 @@ Status CheckOpenBackups(const session::OpenBackups& backups, ValueCheck& values,
                                is_days ? "days" : "hours", reach),
                    save);
   }
-  if (listing.obstacle) return concern(listing.obstacle->message, listing.obstacle->hint);
+  if (listing.obstacle) return Fail(*listing.obstacle);
   readiness.fine.push_back("backup up to " + reach);
   return {};
 }
@@ -116,9 +129,10 @@ Status CheckOpenBackups(const session::OpenBackups& backups, ValueCheck& values,
 std::int64_t BackupTime(std::int64_t named, std::int64_t modified, std::int64_t now) {
   // Time zones range from 14 hours ahead of UTC to 12 hours behind it.
   const std::int64_t last = named + (named % kSecondsPerDay == 0 ? kSecondsPerDay : 0);
-  if (modified >= named - 14 * kSecondsPerHour && modified <= last + 12 * kSecondsPerHour) {
+  const std::int64_t first = named - 14 * kSecondsPerHour;
+  // A date in the future cannot be that of the backup.
+  if (first > now || (modified >= first && modified <= last + 12 * kSecondsPerHour))
     return modified;
-  }
   return std::min(last, std::max(named, now));
 }
 
@@ -129,7 +143,10 @@ void CheckBackup(const session::BackupOptions& options, ValueCheck& values, cons
     RETURN_IF_ERROR(CheckOpenBackups(backups, values, save, readiness));
     return backups.Close();
   };
-  if (const Status checked = check(); !checked) {
+  const Status checked = check();
+  if (!checked && checked.error().code == "backup-unfinished") {
+    readiness.notes.push_back(checked.error().message + ", so it was not checked");
+  } else if (!checked) {
     readiness.concerns.push_back({Topic::kBackup, checked.error().message, checked.error().hint});
   }
 }

@@ -112,6 +112,7 @@ std::vector<report::AnswerLine> Answer(const Readiness& readiness) {
     if (cause.code == "healthy" && !cause.Does(Action::kNothing))
       report::SaySteps("note", cause.steps, lines);
   }
+  for (const std::string& note : readiness.notes) lines.push_back({"note", note});
   if (!readiness.fine.empty()) {
     lines.push_back({"fine", fmt::format("{}", fmt::join(readiness.fine, ", "))});
   }
@@ -133,6 +134,7 @@ nlohmann::json ToJson(const Readiness& readiness) {
   }
   return {{"member", readiness.member},
           {"concerns", std::move(concerns)},
+          {"notes", readiness.notes},
           {"fine", readiness.fine},
           {"checked", readiness.checked},
           {"revision", readiness.revision},

@@ -40,6 +40,7 @@ struct Readiness {
   std::optional<Error> error;   // why the data could not be read
   bool is_secret_only = false;  // the machine has no etcd, so there is no diagnosis
   std::vector<Concern> concerns;
+  std::vector<std::string> notes;    // They do not change the exit code.
   std::vector<std::string> fine;     // a few words each
   std::vector<std::string> checked;  // how far the database and its values were verified
 

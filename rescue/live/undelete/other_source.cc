@@ -127,7 +127,8 @@ Status OtherSource::CompareDirectory(const std::string& label, const DataSource&
 }
 
 Status OtherSource::CompareSnapshot(bool is_diverged, const DataSource& cluster) {
-  ASSIGN_OR_RETURN(snapshot_, backup::OpenFull(backups_->files(), backups_->path()));
+  ASSIGN_OR_RETURN(snapshot_,
+                   backup::OpenFull(backups_->files(), backups_->path(), backups_->label()));
   files_ = ViewOfSnapshot(*snapshot_);
   auto copy = KeyStates::Read(*files_, etcd::kBackendPath, /*has_wal=*/false);
   Status compared = copy ? Compare(backups_->label(), *std::move(copy), cluster)

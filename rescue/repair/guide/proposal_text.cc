@@ -85,13 +85,10 @@ void SaySource(const Proposal& proposal, Description& description) {
     description.Say(
         Labelled("Database", fmt::format("is copied from {}, which stays as it is", base->Name())));
   } else if (outcome.backup) {
-    description.Say(
-        Labelled("Backup",
-                 fmt::format("revision {}{}{}", outcome.backup->revision,
-                             outcome.backup->at == 0
-                                 ? ""
-                                 : ", " + DescribeTime(outcome.backup->at, outcome.backup->by_file),
-                             report::DescribeReplay(outcome))));
+    description.Say(Labelled(
+        "Backup", fmt::format("revision {}, {}{}", outcome.backup->revision,
+                              backup::DescribeTime(outcome.backup->at, outcome.backup->by_file),
+                              report::DescribeReplay(outcome))));
   }
 }
 

@@ -209,10 +209,6 @@ std::vector<Line> StepLines(const std::vector<Steps>& items) {
   return lines;
 }
 
-std::string DescribeTime(std::int64_t time, bool is_file_time) {
-  return (is_file_time ? "file modified " : "made ") + FormatTime(time, "%F %H:%M UTC");
-}
-
 std::string Capitalized(std::string text) {
   // Names, and etcd's own, keep their spelling.
   const std::string_view word = std::string_view(text).substr(0, text.find_first_of(" ,"));

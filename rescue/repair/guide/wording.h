@@ -36,9 +36,6 @@ std::vector<Line> ErrorLines(const Error& original);
 // Each command stands on a line of its own. Several items are numbered.
 std::vector<Line> StepLines(const std::vector<Steps>& items);
 
-// "made 2026-11-21 08:55 UTC". A file's own time may be that of a copy, so it is called "modified".
-std::string DescribeTime(std::int64_t time, bool is_file_time);
-
 std::string Capitalized(std::string text);
 
 }  // namespace rescue::guide

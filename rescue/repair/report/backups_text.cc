@@ -11,6 +11,9 @@ namespace {
 using nlohmann::json;
 
 std::string Facts(const backup::SurveyedObject& found) {
+  if (found.problem &&
+      (found.problem->code == "backup-unfinished" || found.problem->code == "packed"))
+    return "not read";
   if (found.problem) return IsReadError(*found.problem) ? "UNREADABLE" : "CORRUPT";
   if (!found.read) return "not read";
   if (found.snapshot) {
@@ -30,7 +33,7 @@ void ObjectLines(const backup::StoreSurvey& survey, TextLines& lines) {
     const std::string size = FormatSize(found.object.size);
     if (name.last == 0) {
       Row(lines, "file", "{}: {}, {}, {}", Printable(found.object.path, 200), Facts(found), size,
-          backup::TimeText(name.created));
+          backup::DescribeTime(name.created, found.object.by_file));
     } else {
       if (!std::exchange(has_heading, true))
         lines.emplace_back(fmt::format(kColumns, "KIND", "REVISIONS", "CREATED", "COMP", "SIZE"),

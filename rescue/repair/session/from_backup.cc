@@ -13,6 +13,7 @@
 #include "rescue/common/edit/overlay.h"
 #include "rescue/etcd/backup/archive.h"
 #include "rescue/etcd/backup/backup_keys.h"
+#include "rescue/etcd/backup/encryption_finder.h"
 #include "rescue/etcd/backup/member_base.h"
 #include "rescue/etcd/backup/restore_builder.h"
 #include "rescue/etcd/backup/sound_source.h"
@@ -388,6 +389,9 @@ Result<std::string> FromElsewhere::Rehearse(const Context& context, const Place&
   RETURN_IF_ERROR(backup::RehearseMember(*target.data, *verified.source, restore_));
   result.backup->revision = result.plan->state.revision = verified.revision;
   std::ranges::copy(verified.notes, std::back_inserter(result.plan->warnings));
+  // apply prints this with its result, right before the steps.
+  if (!verified.base.encryption.empty() && context.request.command != Command::kApply)
+    result.plan->warnings.emplace_back(backup::DescribeEncryption(verified.base.encryption));
   if (!restore_.carries_log) {
     etcd::Plan& plan = *result.plan;
     plan.database.revision_after = verified.revision + restore_.options.bump();

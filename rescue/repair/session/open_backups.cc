@@ -1,12 +1,18 @@
 #include "rescue/repair/session/open_backups.h"
 
+#include <fcntl.h>
+#include <sys/stat.h>
+
 #include <filesystem>
 #include <system_error>
+#include <thread>
 
 #include "rescue/common/base/activity.h"
+#include "rescue/common/base/holders.h"
 #include "rescue/common/base/watched_view.h"
 #include "rescue/etcd/backup/archive.h"
 #include "rescue/repair/session/live_node.h"
+#include "rescue/repair/session/open_file.h"
 #include "rescue/repair/store/remote_files.h"
 #include "rescue/unlock/disk/find.h"
 #include "rescue/unlock/disk/leftovers.h"
@@ -15,6 +21,12 @@
 namespace rescue::session {
 namespace {
 
+Error StillWritten(std::string_view path) {
+  return {ErrorKind::kRefused, "backup-unfinished",
+          Printable(path, 400) + " is still being written",
+          "wait until the backup job has finished"};
+}
+
 Status ListFile(const OpenBackups& backups, bool read, const BackupProgress& progress,
                 BackupListing& listing) {
   const WatchedView files(backups.files());
@@ -22,9 +34,10 @@ Status ListFile(const OpenBackups& backups, bool read, const BackupProgress& pro
   listing.stored_size = stored->size();
   const auto judge = [&]() -> Status {
     ASSIGN_OR_RETURN(const auto packing,
-                     backup::FindSnapshot(*stored, backups.path(), backups.label()));
+                     backup::FindSnapshot(*stored, backups.path(), backups.label(),
+                                          backup::ArchiveSearch::kFirstSnapshot));
     listing.compression = packing.compression;
-    ASSIGN_OR_RETURN(const auto file, backup::OpenFull(files, backups.path()));
+    ASSIGN_OR_RETURN(const auto file, backup::OpenFull(files, backups.path(), backups.label()));
     ASSIGN_OR_RETURN(listing.snapshot, backup::JudgeSnapshot(*file, {read, progress}));
     if (!read && listing.snapshot->verdict == backup::Verdict::kNoTrailer) return {};
     return backup::Accept(*listing.snapshot, {}, backups.label());
@@ -37,6 +50,8 @@ Status ListFile(const OpenBackups& backups, bool read, const BackupProgress& pro
   }
   if (!judged) listing.obstacle = std::move(judged).error();
   if (const Status all = files.WasRead(); !all) listing.obstacle = all.error();
+  if (listing.obstacle && backups.IsBeingWritten(backups.path(), listing.stored_size))
+    listing.obstacle = StillWritten(backups.label());
   return {};
 }
 
@@ -47,7 +62,8 @@ Status ListFolder(const OpenBackups& backups, bool read, const BackupProgress& p
   ASSIGN_OR_RETURN(auto catalogue, backup::ListStore(files, backups.path(), backups.label()));
   listing.foreign = std::move(catalogue.foreign);
   listing.foreign_count = catalogue.foreign_count;
-  for (const auto& [object, reason] : catalogue.passed_over) {
+  for (auto& [object, reason] : catalogue.passed_over) {
+    if (backups.IsBeingWritten(object.path, object.size)) reason = StillWritten(object.path);
     listing.notes.push_back(
         fmt::format("{} was skipped: {}", Printable(object.path), reason.message));
   }
@@ -56,6 +72,12 @@ Status ListFolder(const OpenBackups& backups, bool read, const BackupProgress& p
   ASSIGN_OR_RETURN(listing.survey, backup::SurveyStore(files, store, contents, {read, progress}));
   if (const auto& chain = listing.survey->chain) {
     listing.newest = backup::MomentOf(*chain, listing.survey->reachable);
+  }
+  for (backup::SurveyedObject& each : listing.survey->objects) {
+    if (!each.problem || !backups.IsBeingWritten(each.object.path, each.object.size)) continue;
+    const bool is_obstacle = listing.survey->obstacle == each.problem;
+    each.problem = StillWritten(each.object.path);
+    if (is_obstacle) listing.survey->obstacle = each.problem;
   }
   listing.obstacle = listing.survey->obstacle;
   // The name of a plain snapshot has no revision.
@@ -169,6 +191,7 @@ Status OpenBackups::OpenStore(const BackupOptions& options, const LiveNode* live
 Result<OpenBackups> OpenBackups::Open(const BackupOptions& options, const LiveNode* live) {
   const std::string& from = options.from;
   if (IsWebAddress(from)) return WebAddress(from);
+  RETURN_IF_ERROR(RefusePipe(from));
   const BackupPlace place = ParseBackupPlace(from);
   OpenBackups open;
   open.label_ = from;
@@ -216,6 +239,26 @@ OpenBackups::OpenBackups(OpenBackups&& other) noexcept
       until_closed_(std::move(other.until_closed_)) {}
 
 OpenBackups::~OpenBackups() { (void)Close(); }
+
+bool OpenBackups::IsBeingWritten(const std::string& path, std::uint64_t size) const {
+  constexpr std::chrono::minutes kLongestPause{10};
+  constexpr std::chrono::seconds kToWatch{1};
+  if (local_ == nullptr) return false;
+  const auto file = local_->OpenDescriptor(path, O_RDONLY);
+  if (!file) return IsNotFound(file.error());
+  struct stat status{};
+  if (::fstat(file->get(), &status) != 0) return false;
+  const auto modified = std::chrono::system_clock::from_time_t(status.st_mtime);
+  const auto now = std::chrono::system_clock::now();
+  if (now - modified > kLongestPause) return false;
+  // rsync writes to a hidden file.
+  if (backup::IsTemporaryName(path) || LastName(path).starts_with('.') ||
+      !host::WriterOf(status.st_dev, status.st_ino).empty())
+    return true;
+  // A writer on another machine, or in another container, shows only by its progress.
+  std::this_thread::sleep_until(std::min(now, modified + kToWatch) + kToWatch);
+  return ::fstat(file->get(), &status) == 0 && std::cmp_not_equal(status.st_size, size);
+}
 
 Status OpenBackups::Close() {
   files_ = nullptr;

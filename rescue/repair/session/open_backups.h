@@ -59,6 +59,9 @@ class OpenBackups {
   const std::string& label() const { return label_; }
   // What a store said about its list, one line each.
   const std::vector<std::string>& notes() const { return notes_; }
+  // Whether a backup job is still at work on a file, or has finished since the file was seen with
+  // this size. It may watch the file for a second.
+  bool IsBeingWritten(const std::string& path, std::uint64_t size) const;
   // Unmounts; what is read afterwards fails.
   Status Close();
 
@@ -86,7 +89,8 @@ using BackupProgress = std::function<void(std::uint64_t done, std::uint64_t tota
 BackupProgress TrackBackupReading();
 
 // `read`: every object is read and proven; otherwise names and sizes only. Errors: those of
-// ListStore and OnlyStore. A file that cannot be restored is an obstacle, not an error.
+// ListStore and OnlyStore. A file that cannot be restored is an obstacle, not an error. Its code is
+// "backup-unfinished" if the file is still being written.
 Result<BackupListing> ListBackups(const OpenBackups& backups, bool read,
                                   const BackupProgress& progress = {});
 

@@ -14,9 +14,22 @@
 
 namespace rescue::session {
 
+Status RefusePipe(const std::string& path) {
+  std::error_code error;
+  const auto status = std::filesystem::status(path, error);
+  const bool is_input = (path == "-" || path == "/dev/stdin") && !is_regular_file(status);
+  if (!is_input && !is_fifo(status) && !is_socket(status)) return {};
+  return Fail(ErrorKind::kUsage, "not-a-file",
+              fmt::format("cannot open {}: a backup is read several times, so it cannot come from "
+                          "a pipe or from standard input",
+                          path),
+              "save the backup to a file first, and specify that file");
+}
+
 Status LookAtFile(const std::string& path,
                   const std::function<Status(const ReadableFile& file)>& look) {
   const Activity activity("reading the file");
+  RETURN_IF_ERROR(RefusePipe(path));
   std::error_code error;
   const std::filesystem::path real = std::filesystem::canonical(path, error);
   if (error) {
@@ -39,7 +52,7 @@ Status LookAtFile(const std::string& path,
                 "stop etcd first, or save a snapshot and use that instead");
   }
   return ReadAll(*folder, [&](const FileView& files) -> Status {
-    ASSIGN_OR_RETURN(const auto file, backup::OpenFull(files, name));
+    ASSIGN_OR_RETURN(const auto file, backup::OpenFull(files, name, path));
     return look(*file);
   });
 }
