@@ -3,6 +3,7 @@
 #include "rescue/etcd/backup/keyspace_writer.h"
 #include "rescue/etcd/backup/past.h"
 #include "rescue/etcd/bolt/database.h"
+#include "rescue/etcd/mvcc/backend.h"
 #include "rescue/etcd/mvcc/key_outline.h"
 #include "rescue/etcd/mvcc/key_record.h"
 
@@ -16,6 +17,8 @@ constexpr std::uint64_t kMostCompared = 20'000;
 constexpr std::size_t kMostRemembered = std::size_t{1} << 20;
 // Of a base up to this size all keys are known beforehand, which takes a tenth of a second.
 constexpr std::uint64_t kMostKnown = 64 * kMiB;
+
+constexpr std::size_t kMaxDetached = 100'000;
 
 // What a key is at.
 struct KeyState {
@@ -119,6 +122,25 @@ class Follower {
     return true;
   }
 
+  Status LearnLeases(const ReadableFile& base) {
+    ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(base));
+    for (const etcd::Lease& lease : etcd::ReadSmallBuckets(database).leases)
+      leases_.insert(lease.id);
+    return {};
+  }
+
+  void DetachUnknownLease(Event& event) {
+    auto& keys = followed_.detached_keys;
+    if (event.lease == 0 || leases_.contains(event.lease)) {
+      if (const auto earlier = keys.find(event.key); earlier != keys.end()) keys.erase(earlier);
+      return;
+    }
+    if (keys.size() < kMaxDetached) keys.emplace(event.key);
+    if (followed_.unknown_leases.size() < kMaxDetached)
+      followed_.unknown_leases.insert(event.lease);
+    event.lease = 0;
+  }
+
   const Followed& followed() const { return followed_; }
 
  private:
@@ -200,6 +222,7 @@ class Follower {
   std::uint64_t repeated_from_ = 0;
   std::vector<std::pair<etcd::Revision, std::uint64_t>> written_;  // with their hashes
   KeyStates keys_;
+  std::set<std::uint64_t> leases_;  // of the base
   bool knows_all_ = false;
   std::string record_;
 };
@@ -215,6 +238,22 @@ std::vector<std::uint64_t> FirstOfLater(const std::vector<StoreObject>& deltas) 
 
 }  // namespace
 
+std::string DescribeDetachedKeys(const Followed& followed) {
+  constexpr std::size_t kMaxNames = 3;
+  const std::size_t count = followed.detached_keys.size();
+  std::vector<std::string_view> names(followed.detached_keys.begin(), followed.detached_keys.end());
+  // A stale lock or registration matters more than Kubernetes' events.
+  std::ranges::stable_partition(names,
+                                [](std::string_view key) { return !key.contains("/events/"); });
+  names.resize(std::min(count, kMaxNames));
+  return fmt::format("delta snapshots have no leases, so {}{} and will not expire: {}{}",
+                     count == kMaxDetached ? "at least " : "",
+                     Plural(count, "# key is restored without its lease",
+                            "# keys are restored without their leases"),
+                     Printable(fmt::to_string(fmt::join(names, ", ")), 400),
+                     count > kMaxNames ? ", and others" : "");
+}
+
 Result<Followed> FollowDeltas(const FileView& files, const ReadableFile& base,
                               const std::vector<StoreObject>& deltas, const FollowOptions& options,
                               StoreObject& reading) {
@@ -226,16 +265,20 @@ Result<Followed> FollowDeltas(const FileView& files, const ReadableFile& base,
                     options.last, LastName(reading.path), held),
         Offer("choose an older full snapshot[, or use <--to-revision> {}]", held));
   }
-  if (!deltas.empty()) RETURN_IF_ERROR(follower.LearnKeys(base));
+  if (!deltas.empty()) {
+    RETURN_IF_ERROR(follower.LearnKeys(base));
+    RETURN_IF_ERROR(follower.LearnLeases(base));
+  }
   const auto later = FirstOfLater(deltas);
   for (std::size_t i = 0; i < deltas.size(); ++i) {
     const StoreObject& delta = deltas[i];
     reading = delta;
     follower.Begin(delta, later[i]);
-    const auto take = [&](const Event& event) -> Status {
+    const auto take = [&](Event event) -> Status {
       // Read all the same: the digest comes last.
       if (event.main > options.last) return {};
       ASSIGN_OR_RETURN(const bool is_new, follower.Take(event));
+      if (is_new && !options.keeps_unknown_leases) follower.DetachUnknownLease(event);
       return is_new && options.apply ? options.apply(event) : Status();
     };
     RETURN_IF_ERROR(ForEachEvent(files, delta, take, [&](std::uint64_t read) {

@@ -21,10 +21,18 @@ struct Followed {
   std::uint64_t revision = 0;  // that was reached
   std::uint64_t events = 0;    // all of them
   std::uint64_t repeated = 0;  // those that were there already
+  // Deltas have no leases. These are the ones that the base lacks, and the keys that end with one.
+  std::set<std::uint64_t> unknown_leases;
+  std::set<std::string, std::less<>> detached_keys;
 };
+
+// For a result that has detached keys.
+std::string DescribeDetachedKeys(const Followed& followed);
 
 struct FollowOptions {
   std::uint64_t last = ~std::uint64_t{0};  // what comes later is read, and not applied
+  // etcd panics if a put keeps a lease that does not exist, so a key is normally detached from it.
+  bool keeps_unknown_leases = false;
   // New changes, in the order of revisions.
   std::function<Status(const Event&)> apply = {};
   // How many stored bytes of this delta were read.

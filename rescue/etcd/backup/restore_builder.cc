@@ -14,9 +14,6 @@
 namespace rescue::backup {
 namespace {
 
-// So many leases of deltas are looked up; more are only said to be many.
-constexpr std::size_t kMostLeases = 100'000;
-
 // A member directory that stands somewhere else while it is being built, shown as the data
 // directory that it will be part of: member/... is at the given place, and nothing else is there.
 class MemberAt final : public RedirectedFileSystem {
@@ -44,25 +41,6 @@ class MemberAt final : public RedirectedFileSystem {
   FileSystem& data_;
   std::string place_;
 };
-
-// Leases that the restored backend does not hold.
-Result<std::uint64_t> CountUnknown(const FileView& data, const std::string& backend,
-                                   const std::set<std::uint64_t>& leases) {
-  if (leases.empty()) return std::uint64_t{0};
-  ASSIGN_OR_RETURN(const auto file, data.Open(backend));
-  ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(*file));
-  ASSIGN_OR_RETURN(const auto bucket, database.FindBucket(AsBytes("lease")));
-  std::uint64_t unknown = 0;
-  for (const std::uint64_t lease : leases) {
-    const ub64 key(lease);
-    if (bucket) {
-      ASSIGN_OR_RETURN(const auto value, bucket->Get(BytesOf(key)));
-      if (value) continue;
-    }
-    ++unknown;
-  }
-  return unknown;
-}
 
 std::unexpected<Error> RejectMember(Error error) {
   error.kind = ErrorKind::kDataDamaged;
@@ -171,12 +149,10 @@ Status RestoreBuilder::ApplyDeltas(const Source& source, FileSystem& data,
   ASSIGN_OR_RETURN(KeyspaceWriter writer, KeyspaceWriter::Open(data, backend));
   ASSIGN_OR_RETURN(const auto base, data.Open(backend));
   etcd::KeyIndexBuilder events;
-  std::set<std::uint64_t> leases;
   FollowOptions follow;
   follow.last = source.options.to_revision.value_or(follow.last);
   follow.progress = ProgressOf(source, progress_);
   follow.apply = [&](const Event& event) {
-    if (event.lease != 0 && leases.size() < kMostLeases) leases.insert(event.lease);
     events.Add(event.key, event.main, StateAfter(event));
     return writer.Apply(event);
   };
@@ -194,7 +170,8 @@ Status RestoreBuilder::ApplyDeltas(const Source& source, FileSystem& data,
   built_.applied = writer.applied();
   built_.delta_bytes = writer.bytes_written();
   if (built_.revision < source.target) return Unreached(source, built_.revision);
-  ASSIGN_OR_RETURN(built_.unknown_leases, CountUnknown(data, backend, leases));
+  if (!built_.detached_keys.empty()) built_.notes.push_back(DescribeDetachedKeys(built_));
+  built_.promised.may_detach_after = built_.base_revision;
   return {};
 }
 

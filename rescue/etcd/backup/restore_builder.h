@@ -88,7 +88,6 @@ struct Built : Followed {
   std::uint64_t carried_entries = 0;  // of the survivor's log
   std::uint64_t copied_bytes = 0;     // of the base
   std::uint64_t delta_bytes = 0;      // of pages that the deltas made
-  std::uint64_t unknown_leases = 0;   // that keys of the deltas name and that are in no backup
   bool digest_matches = false;
   std::vector<std::string> notes;  // for people, one line each
   etcd::Findings restored;         // before it became a member

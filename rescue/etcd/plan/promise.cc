@@ -33,7 +33,8 @@ Status CheckReach(std::uint64_t reached, std::uint64_t promised) {
 
 // Both must have the same newest write of each key, unless one has written that key after the
 // other's end.
-Status CheckSameKeys(const KeyIndex& promised, const KeyIndex& result, const RevisionScale& scale) {
+Status CheckSameKeys(const KeyIndex& promised, const KeyIndex& result, const RevisionScale& scale,
+                     std::uint64_t may_detach_after) {
   const std::uint64_t end = std::min(promised.revision, scale.NumberOf(result.revision));
   std::uint64_t count = 0;
   std::string example;
@@ -45,11 +46,13 @@ Status CheckSameKeys(const KeyIndex& promised, const KeyIndex& result, const Rev
     if (expected.is_presumed || found.is_presumed || newest > end ||
         newest <= promised.objects_after)
       return;
+    const bool has_right_lease = expected.has_lease == found.has_lease ||
+                                 (!found.has_lease && expected.modified > may_detach_after);
     // A deletion needs no record only if a compaction has removed the earlier ones too.
     const bool is_same =
         expected.is_live()
             ? found.is_live() && expected.modified == modified && expected.value == found.value &&
-                  expected.version == found.version && expected.has_lease == found.has_lease
+                  expected.version == found.version && has_right_lease
             : !found.is_live() && (expected.modified == modified || result.objects_after == 0);
     if (is_same) return;
     ++count;
@@ -76,7 +79,7 @@ Status CheckPromisedKeys(const FileView& data, const Findings& result,
     revision = std::max(revision, source->revision);
     // An index cannot hold the revisions after a very large bump.
     if (read.keys->revision <= kMaxIndexedRevision)
-      RETURN_IF_ERROR(CheckSameKeys(*source, *read.keys, scale));
+      RETURN_IF_ERROR(CheckSameKeys(*source, *read.keys, scale, promised.may_detach_after));
   }
   return read.is_exact ? CheckReach(scale.NumberOf(read.keys->revision), revision) : Status();
 }

@@ -29,6 +29,8 @@ struct PromisedState {
   // The keys of each source. They are read only for an apply, and only as far as it rewrites them:
   // an index leaves out the records up to its `objects_after`.
   std::vector<std::shared_ptr<const KeyIndex>> keys;
+  // Later writes come from delta snapshots, and lose a lease that the full snapshot lacks.
+  std::uint64_t may_detach_after = kMaxIndexedRevision;
 };
 
 // Promises the database that `source` describes, and the entries of its WAL that the plan keeps.

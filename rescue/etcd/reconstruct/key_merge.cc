@@ -103,10 +103,17 @@ MergedRecord MergeCopies(std::span<const OpenLeaf* const> copies, const ScannedF
   return merged;
 }
 
+// A restore from delta snapshots detaches keys from their leases.
+bool IsDetachedCopy(KeyRecord own, const KeyRecord& other) {
+  if (own.lease != 0 || other.lease == 0) return false;
+  own.lease = other.lease;
+  return Equal(EncodeRecordValue(own), other.raw_value);
+}
+
 // The supplement's copy wins only if the member's shows damage.
 void AddSupplement(const OpenLeaf& other, const OpenLeaf& own, MergedRecord& merged) {
   using enum MergedRecord::InSupplement;
-  if (AreEqualCopies(own, other)) {
+  if (AreEqualCopies(own, other) || IsDetachedCopy(own.next().record, other.next().record)) {
     merged.in_supplement = kEqual;
     merged.trust = std::max(merged.trust, other.next().trust);
     merged.survived = std::max(merged.survived, other.leaf->compacted);

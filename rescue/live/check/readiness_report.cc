@@ -10,6 +10,7 @@ namespace {
 
 constexpr Topic kLastOfLoss = Topic::kSecret;
 constexpr std::size_t kMaxAnswerLines = 10;
+constexpr std::size_t kMaxFixLines = 20;
 
 // The topics of the causes. All others are about the cluster.
 constexpr std::pair<std::string_view, Topic> kTopicOfCause[] = {
@@ -100,13 +101,18 @@ std::vector<report::AnswerLine> Answer(const Readiness& readiness) {
       text = cause->evidence;
     }
     lines.push_back({std::string(Name(concern.topic)), std::move(text)});
-    if (concern.topic == Topic::kCluster && !readiness.diagnosis.cluster.empty()) {
+    if (is_diagnosed && concern.topic == Topic::kCluster && !readiness.diagnosis.cluster.empty()) {
       lines.push_back({"", readiness.diagnosis.cluster});
     }
     if (is_diagnosed) report::SaySteps("", cause->note, lines);
     if (concern.mend.empty()) continue;
-    for (Prose& line : SplitLines(concern.mend))
-      lines.push_back(report::StepAnswer("", std::move(line)));
+    auto steps = SplitLines(concern.mend);
+    if (const std::size_t count = steps.size(); count > kMaxFixLines && !is_diagnosed) {
+      steps.resize(kMaxFixLines);
+      steps.emplace_back(
+          fmt::format("and {} more; with --json, `mend` has all of them", count - kMaxFixLines));
+    }
+    for (Prose& line : steps) lines.push_back(report::StepAnswer("", std::move(line)));
   }
   for (const causes::Cause& cause : readiness.diagnosis.causes) {
     if (cause.code == "healthy" && !cause.Does(Action::kNothing))

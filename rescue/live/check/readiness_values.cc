@@ -62,7 +62,8 @@ ValueCheck::ValueCheck(const datadir::Target& target, const observe::Observed& o
     : target_(target),
       seen_(observed.observations),
       findings_(*observed.findings),
-      options_(backup) {
+      options_(backup),
+      leases_(findings_.backend) {
   const std::vector<std::string>& urls = seen_.self.member.client_urls;
   etcdctl_ =
       node::Format(node::ResolveEtcdctl(target.places.host, urls.empty() ? "" : urls.front()),
@@ -74,6 +75,7 @@ ValueCheck::ValueCheck(const datadir::Target& target, const observe::Observed& o
   const Status read =
       objects.Read(*target.data, findings_.backend_path, [&](const etcd::KeyOutline& record) {
         ++records_;
+        leases_.Add(record);
         if (!backup.from.empty()) AddChecksum(record, checksums_);
       });
   scope_ = read ? objects.DescribeScope() : "the values could not be read";
@@ -234,11 +236,11 @@ void ValueCheck::ReportDifference(const OwnSide& side, const RecordCopy& own,
   // An API server cannot replace a value that it cannot read, so etcdctl has to.
   std::vector<std::string> steps;
   if (is_current && !saved.tombstone) {
-    steps.push_back(fmt::format("{0} --prefix {1} --older --at {2} --value | {3} put {4}-- {1}",
-                                DeletedCommand(oldest->name), ShellWord(saved.key),
-                                undelete::VersionWithChecksum(saved.revision.main, saved.digest),
-                                etcdctl_,
-                                own.has_lease && own.key == saved.key ? "--ignore-lease " : ""));
+    steps.push_back(
+        fmt::format("{0} --prefix {1} --older --at {2} --value | {3} put {4}-- {1}",
+                    DeletedCommand(oldest->name), ShellWord(saved.key),
+                    undelete::VersionWithChecksum(saved.revision.main, saved.digest), etcdctl_,
+                    leases_.Exists(own.lease) && own.key == saved.key ? "--ignore-lease " : ""));
   }
   if (has_stray_key || saved.tombstone)
     steps.push_back(
@@ -298,7 +300,30 @@ void ValueCheck::ReportUnreadable(const Unreadable& objects, bool is_backup,
   }
 }
 
+void ValueCheck::ReportMissingLeases(Readiness& readiness) const {
+  const std::vector<std::string> keys = leases_.ConfirmKeys(*target_.data, findings_.backend_path);
+  if (keys.empty()) return;
+  std::vector<std::string> commands;
+  for (const std::string& key : keys) {
+    // In a container, etcdctl would read the following commands as its input.
+    if (CanBeArgument(key))
+      commands.push_back(
+          fmt::format("{} put --ignore-value -- {} </dev/null", etcdctl_, ShellWord(key)));
+  }
+  readiness.concerns.push_back(
+      {Topic::kCluster,
+       fmt::format("{}{} to a lease that does not exist. Such a key never expires, and a put that "
+                   "keeps its "
+                   "lease crashes every member. This removes the lease, and keeps the value:",
+                   Printable(keys.front(), 400),
+                   keys.size() == 1 ? " refers"
+                                    : Plural(keys.size() - 1, " and # more key refer",
+                                             " and # more keys refer")),
+       AsCommand(fmt::to_string(fmt::join(commands, "\n")))});
+}
+
 void ValueCheck::Report(Readiness& readiness) {
+  if (seen_.data.corruption.database.empty()) ReportMissingLeases(readiness);
   std::vector<Concern> concerns;
   if (const auto side = ReadOwnSide()) {
     for (const auto& [revision, own] : side->records) ReportDifference(*side, own, concerns);

@@ -2,6 +2,7 @@
 // backup, and compares the member's records with those of the backups.
 #pragma once
 
+#include "rescue/live/check/missing_leases.h"
 #include "rescue/live/check/readiness_report.h"
 #include "rescue/live/check/record_comparison.h"
 #include "rescue/live/check/unreadable_objects.h"
@@ -43,12 +44,14 @@ class ValueCheck {
   void ReportDifference(const OwnSide& side, const RecordCopy& own, std::vector<Concern>& concerns);
   void ReportUnreadable(const Unreadable& objects, bool is_backup,
                         std::vector<Concern>& concerns) const;
+  void ReportMissingLeases(Readiness& readiness) const;
   std::string DeletedCommand(const std::string& from) const;
 
   const datadir::Target& target_;
   const causes::Observations& seen_;
   const etcd::Findings& findings_;
   const session::BackupOptions& options_;
+  LeaseScan leases_;
   std::string etcdctl_;
   kubernetes::StorageKeys keys_;
   std::string scope_;

@@ -33,7 +33,7 @@ RecordCopy::RecordCopy(const etcd::KeyOutline& record)
       checksum(ChecksumOf(record)),
       digest(record.value_digest()),
       tombstone(record.tombstone),
-      has_lease(record.lease != 0) {}
+      lease(record.lease) {}
 
 void BackupComparison::Add(const etcd::KeyOutline& record) {
   if (!IsComparable(record)) return;

@@ -29,7 +29,7 @@ struct RecordCopy {
   RecordChecksum checksum;
   std::uint64_t digest;  // of the value
   bool tombstone;
-  bool has_lease;
+  std::uint64_t lease;
   bool is_readable = false;    // by an API server
   bool is_unreadable = false;  // Neither is known of most values that are no objects.
 };

@@ -351,13 +351,20 @@ json ToJson(const Command& command, const Outcome& outcome, const Status& status
   }
   if (outcome.built && outcome.applied) {
     const backup::Built& built = *outcome.built;
+    constexpr std::size_t kMaxNames = 1000;
+    std::vector<std::string> detached;
+    for (const std::string& key : built.detached_keys) {
+      if (detached.size() < kMaxNames && !key.contains("/events/"))
+        detached.push_back(Printable(key, 400));
+    }
     document["restored"] = {{"revision", built.revision},
                             {"base_revision", built.base_revision},
                             {"changes", built.applied},
                             {"repeated_changes", built.repeated},
                             {"base_bytes", built.copied_bytes},
                             {"digest_matches", built.digest_matches},
-                            {"unknown_leases", built.unknown_leases},
+                            {"unknown_leases", built.unknown_leases.size()},
+                            {"detached_keys", detached},
                             {"only_member", HadOnlyOneMember(outcome)}};
   }
   if (outcome.undone) {

@@ -32,7 +32,8 @@ Result<std::unique_ptr<ReadableFile>> OpenWithDeltas(backup::Source source) {
       return Fail(ErrorKind::kRefused, "delta-too-large", "too many deltas for a merge");
     };
     backup::StoreObject reading = source.deltas.front();
-    if (backup::FollowDeltas(*source.files, *snapshot, source.deltas, {.apply = apply}, reading) &&
+    if (backup::FollowDeltas(*source.files, *snapshot, source.deltas,
+                             {.keeps_unknown_leases = true, .apply = apply}, reading) &&
         writer->Finish())
       return database.Open();
     const auto failed = std::ranges::find(source.deltas, reading);

@@ -394,6 +394,8 @@ Result<std::string> FromElsewhere::Rehearse(const Context& context, const Place&
     result.plan->warnings.emplace_back(backup::DescribeEncryption(verified.base.encryption));
   if (!restore_.carries_log) {
     etcd::Plan& plan = *result.plan;
+    if (!verified.detached_keys.empty())
+      plan.warnings.emplace_back(backup::DescribeDetachedKeys(verified));
     plan.database.revision_after = verified.revision + restore_.options.bump();
     if (plan.database.compaction) plan.database.compaction->revision = plan.database.revision_after;
   }
@@ -428,15 +430,10 @@ Result<std::string> FromElsewhere::Apply(const Context& context, const Place& pl
     plan.database.compaction = built.compaction;
     NoteQuota(target, plan);
   }
-  std::ranges::copy(built.notes, std::back_inserter(plan.warnings));
-  TakeRestored(target, built.restored, built.node, result);
-  if (built.unknown_leases > 0) {
-    plan.warnings.push_back(
-        fmt::format("{} missing from the backup; the keys that use {} keep their lease ID and will "
-                    "never expire",
-                    Plural(built.unknown_leases, "# lease is", "# leases are"),
-                    Plural(built.unknown_leases, "it", "them")));
+  for (const std::string& note : built.notes) {
+    if (!compat::Contains(plan.warnings, Prose(note))) plan.warnings.emplace_back(note);
   }
+  TakeRestored(target, built.restored, built.node, result);
   return fmt::format(
       "restored revision {}: copied {}{}, then replayed {} from delta snapshots after revision {}; "
       "{}",
