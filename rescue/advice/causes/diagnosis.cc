@@ -72,8 +72,8 @@ std::string FindUnexplainedExit(const Situation& s, const std::vector<Cause>& ca
     return cause.code == "unknown" || s.DiedOf(cause.code) ||
            (cause.code == "member-removed" && s.Logs(cause.code));
   };
-  // A disk that is still full has a cause of its own.
-  if (s.responds() || s.DiedOf("disk-full") || std::ranges::any_of(causes, explains)) return {};
+  if (s.responds() || std::ranges::any_of(causes, explains)) return {};
+  if (s.log.last_fatal.empty() && s.DiedOf("disk-full")) return s.log.last_before_exit;
   return s.log.last_fatal.empty() ? s.log.foreign_fatal : s.log.last_fatal;
 }
 

@@ -138,7 +138,12 @@ Detected Stopped(const Situation& s) {
                               : "no problem was found that would prevent etcd from starting",
               .note = NoteOldCopy(s),
               .steps = s.commands.start};
-  if (s.log.is_signalled_repeatedly) {
+  if (s.Logs("disk-full")) {
+    // Diagnose adds the line itself.
+    cause.evidence = "its last run failed for lack of space";
+    Append(cause.note, Say("its disk has free space now; if it exits again, check the file system "
+                           "and the quota of the path in that log line"));
+  } else if (s.log.is_signalled_repeatedly) {
     cause.details = {"its last runs were short, and each ended on a signal (SIGTERM)"};
     cause.note = Prefixed("unless you did that, ", {ReadSupervisorLog(s)});
   } else if (s.log.was_signalled && !s.is_copy) {

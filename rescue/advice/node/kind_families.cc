@@ -34,6 +34,17 @@ std::vector<Lookup> ClusterLookups() {
           {"machine", "kubectl -n {namespace} get machines -o wide"}};
 }
 
+// Only their own restore makes K3s and RKE2 replace server/tls and server/cred with what is stored in
+// etcd (pkg/cluster/bootstrap.go). It gets a snapshot of our result, which has the revision bump.
+Steps OwnRestore(const char* command) {
+  return {
+      Heading("restore the cluster's certificates too, or the server exits, or creates new CAs "
+              "that no agent trusts"),
+      At("in {usual_settings}", Sentence("set `token` to the content of {usual_home}/server/token "
+                                         "on the old server, and remove `server`")),
+      Here(command), Here("systemctl start {usual_unit}")};
+}
+
 void Inherit(const KindLayout& family, KindLayout& row) {
   if (row.supervisor == Supervisor::kUnknown) row.supervisor = family.supervisor;
   if (row.supervision == Supervision()) row.supervision = family.supervision;
@@ -179,12 +190,10 @@ NodeKind K3sFamily() {
       {.stop = "systemctl stop {unit}",
        .is_stopped = "systemctl is-active {usual_unit} prints inactive",
        .start = "systemctl start {usual_unit}",
-       .first_start = {Heading("start K3s with the old cluster's token, which decrypts the "
-                               "certificates stored in the data"),
-                       At("in {usual_settings}",
-                          Sentence("set `token` to the content of {usual_home}/server/token "
-                                   "on the old server")),
-                       Here("systemctl start {usual_unit}")},
+       .first_start = OwnRestore(
+           "etcd-rescue snapshot save {usual_home}/server/db/etcd --out "
+           "{usual_home}/server/db/restored.db && k3s server{home_option} --cluster-reset "
+           "--cluster-reset-restore-path={usual_home}/server/db/restored.db --etcd-s3=false"),
        .renew = {At("on each server", Command("systemctl restart {unit}"))},
        // A server that still runs would join by itself as soon as its node is deleted.
        .others = {There("systemctl stop {unit}; mv {home}/server/db /root/db-$(date +%s)"),
@@ -232,12 +241,10 @@ NodeKind Rke2Family() {
        .stop_script = "rke2-killall.sh",
        .is_stopped = "pgrep -x etcd prints nothing",
        .start = "systemctl start {usual_unit}",
-       .first_start = {Heading("start RKE2 with the old cluster's token, which decrypts the "
-                               "certificates stored in the data"),
-                       At("in {usual_settings}",
-                          Sentence("set `token` to the content of "
-                                   "{usual_home}/server/token on the old server")),
-                       Here("systemctl start {usual_unit}")},
+       .first_start = OwnRestore(
+           "etcd-rescue snapshot save {usual_home}/server/db/etcd --out "
+           "{usual_home}/server/db/restored.db && rke2 server{home_option} --cluster-reset "
+           "--cluster-reset-restore-path={usual_home}/server/db/restored.db --etcd-s3=false"),
        .renew = {At("on each server", Command("systemctl restart {unit}"))},
        .others = {There("systemctl stop {unit}; {stop_script}; mv "
                         "{home}/server/db /root/db-$(date +%s)"),

@@ -154,6 +154,9 @@ std::span<const NodeKind> NodeKinds();
 // By its name, which must be one.
 const NodeKind& KindOf(std::string_view name);
 
+// K3s and RKE2 keep their certificates in etcd, and read them from a copy of the data at each start.
+inline bool BootstrapsFromData(const NodeKind& kind) { return !kind.keys_read_first.empty(); }
+
 // Returns whether kubelet starts this kind's etcd from the file `manifest`.
 inline bool IsStaticPod(const NodeKind& kind) {
   return kind.form == ManifestForm::kPod && !kind.manifest.empty();

@@ -260,6 +260,24 @@ bool WasOwnerChangedAfter(const datadir::Target& target, TimeNs time) {
          });
 }
 
+// RKE2 can fail before it starts etcd's pod, which then logs nothing.
+void AddFailureOfDistribution(const datadir::Target& target, const observe::NodeView& node,
+                              EtcdLog& log) {
+  const node::Node& host = target.places.host;
+  if (!node::BootstrapsFromData(*host.kind) || host.log_format() == node::LogFormat::kShared ||
+      target.is_copy() || !target.data || !log.log.last_fatal.empty())
+    return;
+  const LogText journal = ReadJournal(host.unit.value);
+  if (journal.written <=
+      std::max({log.written, ConfiguredAt(target, node), DataWrittenAt(*target.data)}))
+    return;
+  const causes::Log own =
+      ParseEtcdLog(journal.texts, {.format = node::LogFormat::kShared, .now = std::time(nullptr)})
+          .log;
+  log.log.foreign_fatal = own.last_fatal.empty() ? own.foreign_fatal : own.last_fatal;
+  if (!log.log.foreign_fatal.empty()) log.log.command = journal.command;
+}
+
 }  // namespace
 
 EtcdLog ReadEtcdLog(const datadir::Target& target, const observe::NodeView& node,
@@ -298,6 +316,7 @@ EtcdLog ReadEtcdLog(const datadir::Target& target, const observe::NodeView& node
   if (!target.is_copy()) log.log.supervisor_command = SupervisorCommand(target);
   log.log.command = found.command;
   log.written = found.written;
+  if (!etcd.is_running) AddFailureOfDistribution(target, node, log);
   return log;
 }
 

@@ -6,6 +6,7 @@
 
 #include "rescue/etcd/raftlog/log.h"
 #include "rescue/repair/datadir/etcd_user.h"
+#include "rescue/repair/datadir/leftovers.h"
 
 namespace rescue::datadir {
 namespace {
@@ -59,6 +60,11 @@ std::uint64_t SpaceToStart(const FileView& data, KeptFiles kept) {
   return needed;
 }
 
+std::uint64_t SpaceForStartupCopy(const Target& target) {
+  return node::BootstrapsFromData(*target.places.host.kind) ? MeasurePath(*target.data, "").bytes
+                                                            : 0;
+}
+
 Result<DiskSpace> SpaceForEtcd(const Target& target) {
   const std::uint32_t uid = EtcdUidOf(target);
   ASSIGN_OR_RETURN(DiskSpace space, target.places.directory->SpaceFor(uid));
@@ -72,11 +78,17 @@ Result<DiskSpace> SpaceForEtcd(const Target& target) {
 Steps FreeDiskStep(const Target& target, const FileView& machine) {
   if (target.volume != nullptr) return {};
   const auto space = SpaceForEtcd(target);
-  if (!space || space->free >= kSegment) return {};
+  const std::uint64_t copy = SpaceForStartupCopy(target);
+  if (!space || space->free >= kSegment + copy) return {};
   Steps steps = {{.sentence = fmt::format("free up space on etcd's disk, but delete no etcd files: "
                                           "only {} is free, and etcd exits if "
                                           "it cannot allocate {}",
                                           FormatSize(space->free), FormatSize(kSegment))}};
+  if (copy > 0) {
+    steps.front().sentence +=
+        fmt::format(". At each start, {} needs up to {} more for a copy of the data",
+                    target.places.host.kind->name, FormatSize(copy));
+  }
   const std::uint64_t storage = target.data->StorageOf("member");
   for (const Spare& spare : kSpares) {
     if (machine.StorageOf(spare.path) != storage) continue;

@@ -18,6 +18,10 @@ struct KeptFiles {
 // Returns the free space that etcd needs to start and to accept writes.
 std::uint64_t SpaceToStart(const FileView& data, KeptFiles kept = {});
 
+// Returns the space that K3s and RKE2 need besides, for the copy that they make at each start.
+// Releases before 2026 copy the whole data directory.
+std::uint64_t SpaceForStartupCopy(const Target& target);
+
 // Returns what etcd's user can still write, to the fuller one of its file systems.
 Result<DiskSpace> SpaceForEtcd(const Target& target);
 

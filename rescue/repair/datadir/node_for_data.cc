@@ -7,6 +7,7 @@
 #include "rescue/common/base/linked_files.h"
 #include "rescue/etcd/backup/restore_builder.h"
 #include "rescue/etcd/inspect/findings.h"
+#include "rescue/etcd/kubernetes/key.h"
 #include "rescue/etcd/kubernetes/object.h"
 
 namespace rescue::datadir {
@@ -68,6 +69,25 @@ node::Node NodeForData(const node::Layout& layout, const FileView& data) {
     TakeMembers(layout, data, host);
   }
   return host;
+}
+
+Fact HasKubernetesKeys(const FileView& data) {
+  constexpr int kMaxRecords = 100;
+  const auto file = data.Open(etcd::kBackendPath);
+  const auto database = file ? bolt::Database::Open(**file) : Fail(file.error());
+  const auto records =
+      database ? database->FindBucket(AsBytes(etcd::kKeyBucket)) : Fail(database.error());
+  Fact found;
+  if (!records || !*records) return found;
+  (void)(*records)->ForEachBack([&, left = kMaxRecords](ByteView key, ByteView value,
+                                                        bool) mutable {
+    if (const auto record = etcd::DecodeKeyRecord(key, value); record && !record->key.empty()) {
+      found = Fact::Observed(!kubernetes::PrefixIn(AsText(record->key)).empty() ||
+                             !kubernetes::DetectPrefix(AsText(record->key), record->value).empty());
+    }
+    return !found.is_yes() && --left > 0;
+  });
+  return found;
 }
 
 node::Node NodeOnMachine(const node::Layout& layout, node::Node host) {

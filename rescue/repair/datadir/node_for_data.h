@@ -11,4 +11,7 @@ node::Node NodeForData(const node::Layout& layout, const FileView& data);
 // For a directory of this machine: adds the programs and services that are installed here.
 node::Node NodeOnMachine(const node::Layout& layout, node::Node host);
 
+// Looks at the newest records of the database. Unknown if there are none, as before a rebuild.
+Fact HasKubernetesKeys(const FileView& data);
+
 }  // namespace rescue::datadir

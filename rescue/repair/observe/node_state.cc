@@ -203,7 +203,8 @@ causes::Access CheckAccess(const datadir::Target& target, const NodeView& node) 
   }
   if (!target.data) return access;
   if (const auto space = datadir::SpaceForEtcd(target)) {
-    if (space->free < kWalSegmentSize) access.free_bytes = space->free;
+    if (space->free < kWalSegmentSize + datadir::SpaceForStartupCopy(target))
+      access.free_bytes = space->free;
     access.lacks_inodes = target.volume == nullptr && space->free_inodes == 0;
   }
   access.is_sqlite_recent = !access.sqlite.empty() && IsSqliteRecent(target, node);

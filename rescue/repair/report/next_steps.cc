@@ -98,6 +98,12 @@ bool IsOfKubernetes(const Outcome& outcome) {
          !host.kind->procedures.manager.name.empty();
 }
 
+// Kubernetes lists again by itself when its revision is compacted.
+bool HasKubernetesData(const Outcome& outcome) {
+  const Fact seen = outcome.has_kubernetes_keys;
+  return seen.is_unknown() ? IsOfKubernetes(outcome) : seen.is_yes();
+}
+
 // Several directories may be the members of one cluster, of which only one must be recovered.
 Steps RescueOtherEtcd(const Outcome& outcome) {
   const std::vector<std::string>& others = outcome.other_directories;
@@ -238,8 +244,13 @@ std::vector<Steps> NextSteps(const Outcome& outcome) {
     say(keep_off + ": stop those VMs now, or the next step will unlock them too");
   }
   const std::size_t start_step = steps.size();
-  if (outcome.leads != true) {
-    const bool is_first_start = outcome.new_machine && plan.cluster.former_id == 0;
+  if (outcome.is_new_to_node && node::BootstrapsFromData(*host.kind)) {
+    if (is_elsewhere) say("start the node with the rescued disk, and install etcd-rescue on it");
+    if (is_elsewhere || plan.cluster.former_id != 0) add(procedures::StopStep(host));
+    add(FirstStart(outcome));
+  } else if (outcome.leads != true) {
+    const bool is_first_start =
+        outcome.new_machine && plan.cluster.former_id == 0 && !node::BootstrapsFromData(*host.kind);
     add(is_elsewhere ? procedures::StartNodeStep(host, outcome.supervision.starts_at_boot,
                                                  plan.cluster.survivor.name, "the rescued disk")
         : is_first_start
@@ -278,6 +289,8 @@ std::vector<Steps> NextSteps(const Outcome& outcome) {
                     IsOfKubernetes(outcome) ? "the API servers, controllers and kubelets"
                                             : "all programs that watch etcd"));
     Append(steps.back(), node::StepsFor(host, host.kind->procedures.restart));
+  } else if (plan.database.lists_again && !HasKubernetesData(outcome)) {
+    say("restart the clients that watch etcd or hold locks: the revision bump ends their watches");
   }
   add(RemoveOldDatabaseStep(outcome));
   if (outcome.backup) say(SnapshotAdvice(host));

@@ -92,9 +92,10 @@ struct Site {
   node::Supervision supervision;
   bool starts_itself = false;  // kubelet keeps trying to start etcd
   bool new_machine = false;    // nothing that would start etcd is installed yet
-  Steps full_disk;             // free space for etcd; empty if there is enough
-  Steps api_server;            // end kube-apiserver's back-off; empty without one
-  std::string data_path;       // as its node sees it
+  Fact has_kubernetes_keys;
+  Steps full_disk;        // free space for etcd; empty if there is enough
+  Steps api_server;       // end kube-apiserver's back-off; empty without one
+  std::string data_path;  // as its node sees it
   std::string journal_path;
   std::string log_path;                        // empty if the WAL is in the data directory
   std::vector<std::string> other_directories;  // beside this one, of other clusters
@@ -119,6 +120,7 @@ struct Planned : Inspected {
   // Of a restore: the time and revision of the backup, and the recommended options that were added.
   std::optional<backup::Moment> backup;
   std::string added;
+  bool is_new_to_node = false;  // Nothing shows that the backup's cluster has run on this node.
 };
 
 struct Rehearsed : Planned {

@@ -46,7 +46,9 @@ std::optional<report::PathSize> FindSpareSegment(const datadir::Target& target) 
 
 std::optional<report::FullDisk> FreeSpace::FindShortage(const datadir::Target& target) const {
   const auto space = datadir::SpaceForEtcd(target);
-  const std::uint64_t needed = wanted_.for_plan + datadir::SpaceToStart(*target.data, wanted_.kept);
+  const std::uint64_t needed = wanted_.for_plan +
+                               datadir::SpaceToStart(*target.data, wanted_.kept) +
+                               datadir::SpaceForStartupCopy(target);
   if (!space || (space->free >= needed && space->free_inodes >= kNeededInodes)) return std::nullopt;
   report::FullDisk full{space->free, needed, space->free_inodes < kNeededInodes, largest_};
   full.disposable_files = disposable_.size();

@@ -315,6 +315,10 @@ Result<std::string> FromElsewhere::Plan(const Context& context, Place& place, Pl
   }
   result.backup = source_.moment;
   result.added = restore_.added;
+  // The WAL of a restored member ends at entry 1 until etcd has run.
+  result.is_new_to_node =
+      !restore_.carries_log && !(old != nullptr && old->LastIndex() > 1 && restore_.parting &&
+                                 restore_.parting->has_common_past);
   if (old != nullptr && result.ways_out.empty() &&
       (context.request.command == Command::kPlan || !restore_.plan.facts.loss.none())) {
     ASSIGN_OR_RETURN(result.ways_out, FindWaysBeside(target, *old, source_, restore_));

@@ -4,6 +4,7 @@
 #include "rescue/etcd/raftlog/log.h"
 #include "rescue/repair/datadir/changing_files.h"
 #include "rescue/repair/datadir/full_disk.h"
+#include "rescue/repair/datadir/node_for_data.h"
 #include "rescue/repair/datadir/pinned_data.h"
 
 namespace rescue::session {
@@ -58,6 +59,8 @@ report::Site Place::Describe(const etcd::Plan* plan) const {
     DropOwnCluster(target_, plan, site);
   }
   if (target_.manifest() != nullptr) site.server_version = target_.manifest()->version;
+  if (plan != nullptr && plan->database.lists_again)
+    site.has_kubernetes_keys = datadir::HasKubernetesKeys(*target_.data);
   site.full_disk = datadir::FreeDiskStep(target_, *MachineFiles());
   return site;
 }
