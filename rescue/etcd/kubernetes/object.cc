@@ -145,6 +145,8 @@ Result<json> DecodeStored(ByteView stored, WithStatus with_status) {
     return Fail(ErrorKind::kDataDamaged, "object-unknown",
                 AsText(stored).starts_with(kCborMagic)
                     ? "the object is stored as CBOR, which etcd-rescue cannot decode"
+                : AsText(stored).starts_with(kCompressedMagic)
+                    ? "the object is compressed, which etcd-rescue cannot decode"
                     : "the value is neither protobuf nor JSON");
   }
   ByteView type;

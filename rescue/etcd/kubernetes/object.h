@@ -29,6 +29,7 @@ Result<nlohmann::json> DecodeObject(ByteView stored, WithStatus with_status = Wi
 
 enum class Validity : std::uint8_t {
   kUnknown,  // It cannot be checked, for example because it is encrypted, or is no object.
+  kOpaque,   // It is compressed or CBOR, and is not looked into.
   kValid,
   kCorrupt,  // It begins like a stored object, but an API server cannot decode it.
 };

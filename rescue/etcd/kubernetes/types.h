@@ -8,6 +8,8 @@ namespace rescue::kubernetes {
 
 inline constexpr std::string_view kStatusPrefix = "status:";
 inline constexpr std::string_view kCborMagic = "\xd9\xd9\xf7";
+// Kubernetes 1.38 can compress an object (KEP-6264).
+inline constexpr std::string_view kCompressedMagic("\0k8s", 4);
 inline constexpr std::string_view kMagic("k8s\0", 4);
 inline constexpr std::string_view kMessage = "Kubernetes object";
 inline constexpr int kDeepestMessage = 40;

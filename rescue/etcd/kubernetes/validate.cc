@@ -119,8 +119,8 @@ Validity Validate(ByteView stored) {
   if (text.starts_with(kMagic) && text.substr(kMagic.size()).starts_with('\x0a')) {
     return IsValidProtobuf(stored.subspan(kMagic.size())) ? Validity::kValid : Validity::kCorrupt;
   }
-  if (text.starts_with(kCborMagic) || (text.starts_with('{') && HasJsonSyntax(text)))
-    return Validity::kValid;
+  if (text.starts_with(kCborMagic) || text.starts_with(kCompressedMagic)) return Validity::kOpaque;
+  if (text.starts_with('{') && HasJsonSyntax(text)) return Validity::kValid;
   return text.starts_with(R"({"apiVersion":)") || text.starts_with(R"({"kind":)")
              ? Validity::kCorrupt
              : Validity::kUnknown;

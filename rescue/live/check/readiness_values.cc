@@ -68,8 +68,9 @@ ValueCheck::ValueCheck(const datadir::Target& target, const observe::Observed& o
   etcdctl_ =
       node::Format(node::ResolveEtcdctl(target.places.host, urls.empty() ? "" : urls.front()),
                    /*reads_input=*/true);
-  // The data of another node is not for this node's API server.
-  if (auto keys = undelete::ReadStorageKeys(nullptr, ""); keys && !target.is_copy())
+  // The data of another node, or of a workload's pod, is not for this node's API server.
+  const bool is_foreign = target.is_copy() || (target.node && target.node->layout.pod);
+  if (auto keys = undelete::ReadStorageKeys(nullptr, ""); keys && !is_foreign)
     keys_ = *std::move(keys);
   ObjectScan objects(keys_);
   const Status read =
@@ -332,6 +333,19 @@ void ValueCheck::Report(Readiness& readiness) {
                         "some records differ from the backup's: " + side.error().message,
                         "run this check again"});
   }
+  const auto is_unchecked = [](const auto& it) {
+    return it.second.state == kubernetes::Readability::State::kOtherEncoding;
+  };
+  if (const auto first = std::ranges::find_if(unreadable_, is_unchecked);
+      first != unreadable_.end()) {
+    readiness.notes.push_back(fmt::format(
+        "{} not checked, such as {}. That matters only if the API server cannot list its resource",
+        Plural(std::ranges::count_if(unreadable_, is_unchecked),
+               "# value in an unknown encoding was", "# values in an unknown encoding were"),
+        Printable(first->first, 400)));
+  }
+  std::erase_if(unreadable_, is_unchecked);
+  std::erase_if(unreadable_in_backup_, is_unchecked);
   ReportUnreadable(unreadable_, /*is_backup=*/false, concerns);
   ReportUnreadable(unreadable_in_backup_, /*is_backup=*/true, concerns);
   if (const std::size_t count = concerns.size(); count > kMaxValueConcerns) {

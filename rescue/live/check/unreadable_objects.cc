@@ -1,5 +1,7 @@
 #include "rescue/live/check/unreadable_objects.h"
 
+#include <atomic>
+
 #include "rescue/etcd/kubernetes/key.h"
 #include "rescue/etcd/mvcc/online_sweep.h"
 
@@ -22,9 +24,11 @@ std::string_view ResourceDirectory(std::string_view key) {
 }  // namespace
 
 Status ObjectScan::Read(const FileView& data, std::string_view path, const VisitOutline& visit) {
+  std::atomic<bool> has_magic = false;
   const auto extract = [&](ByteView key, ByteView value, std::string& packed) {
     const auto record = etcd::DecodeKeyRecord(key, value);
     if (!record) return false;
+    if (!has_magic && AsText(record->value).starts_with("k8s")) has_magic = true;
     etcd::PackOutline(etcd::OutlineOf(*record, {.value_crc = true}), packed);
     const kubernetes::Readability found = keys_.Judge(AsText(record->key), record->value);
     packed += static_cast<char>(found.state);
@@ -44,7 +48,9 @@ Status ObjectScan::Read(const FileView& data, std::string_view path, const Visit
     }
     return true;
   };
-  return etcd::SweepBesideEtcd(data, path, {}, {.extract = extract, .deliver = deliver});
+  RETURN_IF_ERROR(etcd::SweepBesideEtcd(data, path, {}, {.extract = extract, .deliver = deliver}));
+  has_magic_ = has_magic;
+  return {};
 }
 
 void ObjectScan::Add(std::string_view key, std::optional<kubernetes::Readability> value) {
@@ -56,7 +62,9 @@ void ObjectScan::Add(std::string_view key, std::optional<kubernetes::Readability
   if (resource == resources_.end() && !directory.empty() && resources_.size() < kMaxResources) {
     resource = resources_.emplace(directory, Counts()).first;
   }
-  if (value->state == ValueState::kNoObject) {
+  if (value->state == ValueState::kOtherEncoding) {
+    if (resource == resources_.end()) return;
+  } else if (value->state == ValueState::kNoObject) {
     if (resource == resources_.end() || ++resource->second.others > kMaxOtherValues) return;
   } else if (value->state == ValueState::kUndecodable) {
     ++undecodable_;
@@ -81,6 +89,7 @@ Unreadable ObjectScan::FindUnreadable() const {
     const auto resource = resources_.find(ResourceDirectory(key));
     const auto has_key = [&](const std::string& prefix) { return key.starts_with(prefix); };
     if (resource == resources_.end() && std::ranges::none_of(prefixes_, has_key)) continue;
+    if (suspect.second.state < ValueState::kReadable && !has_magic_) continue;
     if (suspect.second.state == ValueState::kUndecodable && undecodable_ > objects_) continue;
     if (suspect.second.state == ValueState::kNoObject &&
         resource->second.others >= resource->second.objects)
@@ -92,7 +101,8 @@ Unreadable ObjectScan::FindUnreadable() const {
 
 std::string ObjectScan::DescribeScope() const {
   if (objects_ <= undecodable_ || (resources_.empty() && prefixes_.empty())) return {};
-  return has_unknown_ ? "object encoding, where it can be decrypted here" : "object encoding";
+  return has_unknown_ ? "object encoding, where it can be decrypted and decoded here"
+                      : "object encoding";
 }
 
 }  // namespace rescue::check

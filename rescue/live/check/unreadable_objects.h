@@ -37,6 +37,7 @@ class ObjectScan {
   std::uint64_t objects_ = 0;
   std::uint64_t undecodable_ = 0;
   bool has_unknown_ = false;
+  bool has_magic_ = false;  // A value begins with "k8s", so the JSON is not another program's.
 };
 
 }  // namespace rescue::check

@@ -7,6 +7,7 @@
 #include <bit>
 
 #include "rescue/etcd/kubernetes/object.h"
+#include "rescue/etcd/kubernetes/types.h"
 
 namespace rescue::kubernetes {
 namespace {
@@ -142,8 +143,8 @@ std::optional<Bytes> OpenWith(std::string_view provider, ByteView key, std::stri
     auto plain = DecryptAes(key, part(0, 16), sealed.subspan(16), {}, {});
     // Nothing else tells a wrong key.
     const std::string_view text = plain ? AsText(*plain) : std::string_view();
-    const bool is_cbor = text.starts_with("\xd9\xd9\xf7");
-    return text.starts_with("k8s") || text.starts_with('{') || is_cbor ? plain : std::nullopt;
+    const bool is_opaque = text.starts_with(kCborMagic) || text.starts_with(kCompressedMagic);
+    return text.starts_with("k8s") || text.starts_with('{') || is_opaque ? plain : std::nullopt;
   }
   if (provider == "aesgcm" && sealed.size() >= 12 + kTag) {
     const std::size_t end = sealed.size() - kTag;
@@ -182,13 +183,41 @@ struct EncryptedValue {
   }
 };
 
+bool DiffersInOneByteAtMost(std::string_view text, std::string_view magic) {
+  int differences = 0;
+  for (std::size_t i = 0; i < std::min(text.size(), magic.size()); ++i)
+    differences += text[i] != magic[i] ? 1 : 0;
+  return differences <= 1;
+}
+
+// For a value that begins like none of the known encodings.
+bool MayBeOtherEncoding(std::string_view text) {
+  using namespace std::string_view_literals;
+  if (DiffersInOneByteAtMost(text, "k8s\0\x0a"sv) || DiffersInOneByteAtMost(text, kEncrypted) ||
+      DiffersInOneByteAtMost(text, "{\"ap") || text.starts_with("{\"") ||
+      text.starts_with("\0\0\0\0"sv))
+    return false;
+  return std::ranges::any_of(text, [](unsigned char c) { return c < '\t' || c > '~'; });
+}
+
+Readability::State JudgePlain(ByteView value) {
+  using enum Readability::State;
+  const Validity validity = Validate(value);
+  if (validity == Validity::kUnknown)
+    return MayBeOtherEncoding(AsText(value)) ? kOtherEncoding : kNoObject;
+  if (validity == Validity::kOpaque) return kUnknown;
+  return validity == Validity::kValid ? kReadable : kUndecodable;
+}
+
 }  // namespace
 
 Status StorageKeys::Add(ByteView configuration) {
+  bool has_provider = false;
   try {
     for (const YAML::Node& resource : YAML::Load(std::string(AsText(configuration)))["resources"]) {
       for (const YAML::Node& entry : resource["providers"]) {
         for (const auto& provider : entry) {
+          has_provider = true;
           if (!provider.second.IsMap()) continue;
           if (const YAML::Node plugin = provider.second["name"])
             keys_.push_back({provider.first.as<std::string>(), plugin.as<std::string>(), {}});
@@ -201,7 +230,9 @@ Status StorageKeys::Add(ByteView configuration) {
         }
       }
     }
-    return {};
+    if (has_provider) return {};
+    return Fail(ErrorKind::kUsage, "bad-encryption-configuration",
+                "not an EncryptionConfiguration: it has no `resources` with `providers`");
   } catch (const YAML::Exception& error) {
     return Fail(ErrorKind::kUsage, "bad-encryption-configuration",
                 fmt::format("line {}: not a valid EncryptionConfiguration", error.mark.line + 1));
@@ -231,11 +262,7 @@ Result<Bytes> StorageKeys::Open(std::string_view etcd_key, ByteView stored) cons
 
 Readability StorageKeys::Judge(std::string_view etcd_key, ByteView stored) const {
   using enum Readability::State;
-  if (!AsText(stored).starts_with(kEncrypted)) {
-    const Validity validity = Validate(stored);
-    if (validity == Validity::kUnknown) return {kNoObject};
-    return {validity == Validity::kValid ? kReadable : kUndecodable};
-  }
+  if (!AsText(stored).starts_with(kEncrypted)) return {JudgePlain(stored)};
   const EncryptedValue value(stored);
   const auto describe = [&](std::string_view name) {
     return fmt::format("{} ({})", name, Printable(value.provider, 20));
@@ -243,10 +270,14 @@ Readability StorageKeys::Judge(std::string_view etcd_key, ByteView stored) const
   const auto key = std::ranges::find_if(keys_, [&](const Key& it) { return value.Names(it); });
   const bool knows_all_keys = (has_server_ || !keys_.empty()) && unread_.empty();
   if (key == keys_.end() && knows_all_keys) return {kKeyMissing, describe(value.LikelyKeyName())};
-  if (key == keys_.end() || value.provider == "kms") return {kUnknown};
-  const Validity validity = Validate(Open(etcd_key, stored).value_or(Bytes()));
-  if (validity == Validity::kUnknown) return {kUndecryptable, describe(Printable(key->name, 60))};
-  return {validity == Validity::kValid ? kReadable : kUndecodable};
+  constexpr std::string_view kOpenable[] = {"aescbc", "aesgcm", "secretbox"};
+  if (key == keys_.end() || !compat::Contains(kOpenable, value.provider)) return {kUnknown};
+  const auto plain = Open(etcd_key, stored);
+  const Readability::State state = plain ? JudgePlain(*plain) : kNoObject;
+  // aescbc has no authentication, so a wrong key can give any bytes.
+  if (state == kNoObject || (state == kOtherEncoding && value.provider == "aescbc"))
+    return {kUndecryptable, describe(Printable(key->name, 60))};
+  return {state};
 }
 
 }  // namespace rescue::kubernetes

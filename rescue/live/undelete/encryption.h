@@ -19,9 +19,10 @@ namespace rescue::kubernetes {
 // Whether an API server of this node can read a stored value.
 struct Readability {
   enum class State : std::uint8_t {
-    kNoObject,
+    kNoObject,       // It is text or zeros, or differs from the beginning of an object in one byte.
+    kOtherEncoding,  // A later Kubernetes may have written it.
     kReadable,
-    kUnknown,  // It is encrypted by KMS, or the configuration is not known.
+    kUnknown,  // It is opaque or encrypted by KMS, or the configuration is not known.
     kUndecodable,
     kKeyMissing,
     kUndecryptable,  // with the key that it names

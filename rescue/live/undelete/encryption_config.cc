@@ -8,6 +8,8 @@ namespace rescue::undelete {
 namespace {
 
 constexpr const char* kFlag = "encryption-provider-config";
+constexpr const char* kNameTheFile =
+    "specify the file that the API server uses as --encryption-provider-config";
 // Kubeadm's and most others'; RKE2's.
 constexpr std::string_view kPods[] = {
     "etc/kubernetes/manifests/kube-apiserver.yaml",
@@ -27,7 +29,7 @@ Result<Bytes> ReadHere(const std::string& path) {
   ASSIGN_OR_RETURN(auto text, ReadSmallFile(path, kMiB));
   if (text) return *std::move(text);
   return Fail(ErrorKind::kUsage, "not-found", fmt::format("cannot open {}: file not found", path),
-              "specify the file that the API server uses as --encryption-provider-config");
+              kNameTheFile);
 }
 
 }  // namespace
@@ -37,8 +39,10 @@ Result<kubernetes::StorageKeys> ReadStorageKeys(const RealFileSystem* volume,
   kubernetes::StorageKeys keys;
   if (!path.empty()) {
     ASSIGN_OR_RETURN(const Bytes text, ReadHere(path));
-    RETURN_IF_ERROR(keys.Add(text));
-    return keys;
+    Status added = keys.Add(text);
+    if (added) return keys;
+    added.error().hint = kNameTheFile;
+    return Fail(std::move(added.error().Within("read " + path)));
   }
   // What another one lacks, the next may have; what cannot be opened is said of each object.
   const auto add = [&](const Result<Bytes>& text) {
@@ -48,9 +52,8 @@ Result<kubernetes::StorageKeys> ReadStorageKeys(const RealFileSystem* volume,
   };
   if (volume == nullptr) {
     for (const pid_t process : host::ProcessesNamed("kube-apiserver")) {
-      const node::Manifest server = node::ArgumentsOf(process);
-      if (!server.flags.empty()) keys.NoteServer();
-      const auto named = NamedBy(server);
+      // A missing flag proves nothing: OpenShift names the file in its own configuration.
+      const auto named = NamedBy(node::ArgumentsOf(process));
       if (named) add(ReadHere(node::SeenBy(process, *named)));
     }
   }
