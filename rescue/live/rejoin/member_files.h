@@ -56,6 +56,7 @@ class MemberFiles {
 
  private:
   Status MakeDirectories(FileSystem& files, const std::string& path) const;
+  Status MoveRemovalRecord();
   Status MoveWalFiles();
   Status StopEtcdOnKeptDatabase(const StopEtcd& stop) const;
   Status UpdateMemberIdFile(std::uint64_t id);

@@ -34,6 +34,22 @@ std::unexpected<Error> ListedAsVoter() {
               "member to an empty data directory");
 }
 
+std::unexpected<Error> DataReplaced(const node::Node& host) {
+  Error error(
+      ErrorKind::kVerificationFailed, kDataReplaced,
+      "rejoin: the new member's files have been deleted or replaced, probably by etcd's start "
+      "script",
+      "the script's log shows why. If the script adds the member itself, nothing is left to do");
+  error.steps = {{.sentence = "keep the start script from emptying the data directory"}};
+  if (host.kind->name == "bitnami") {
+    const node::NodeCommand hold_back = procedures::HoldBack(host, {});
+    Append(error.steps, hold_back.lookups);
+    error.steps.push_back({.sentence = "if the chart's disaster recovery is enabled, turn it off",
+                           .command = hold_back.shell});
+  }
+  return Fail(std::move(error));
+}
+
 // etcd's --force-new-cluster drops WAL entries that its database has already applied. A new member
 // is built from the WAL as long as the leader has no snapshot, and a restore writes one.
 std::unexpected<Error> LogDiverges(const Cluster& cluster, const datadir::Target& target,
@@ -117,6 +133,23 @@ Status NewMember::CheckIsRunning() {
   return NotYet("etcd is not running: " + TextOf(start), start);
 }
 
+// An etcd that starts on an emptied directory may still join as this learner, so it gets some time.
+Status NewMember::CheckFilesRemain(bool is_listed) {
+  constexpr std::chrono::seconds kToCreateWal{6};
+  const auto now = std::chrono::steady_clock::now();
+  if (is_listed && now - files_seen_at_ < kBetweenWalReads) return {};
+  const auto log = raftlog::ReadLog(*target_.data, etcd::kLogDirectory);
+  const bool is_gone = log ? log->metadata.node_id != id_
+                           : log.error().code == "log-missing" || IsNotFound(log.error());
+  if (!is_gone) {
+    files_seen_at_ = std::chrono::steady_clock::now();
+    return {};
+  }
+  if (!is_listed || now - files_seen_at_ > kToCreateWal) return DataReplaced(target_.places.host);
+  membership_.waiter().Restart();
+  return NotYet("the new member's files have disappeared");
+}
+
 // The quota of an etcd in another container is not known beforehand. A member that has received
 // a snapshot raises NOSPACE only at the next write, so the absence of an alarm proves nothing.
 Status NewMember::CheckQuota(const Cluster& cluster, const ClusterMember& own,
@@ -150,6 +183,8 @@ Status NewMember::CheckQuota(const Cluster& cluster, const ClusterMember& own,
 }
 
 Result<bool> NewMember::IsCaughtUp(const Cluster& cluster) {
+  if (!goal_ || !datadir::IsLocked(target_.places).is_yes())
+    RETURN_IF_ERROR(CheckFilesRemain(cluster.Find(id_) != nullptr));
   ASSIGN_OR_RETURN(ClusterMember own, FindIn(cluster));
   const MemberStatus& leader = *cluster.leader().status;
   const std::uint64_t bytes = LargestInSnap(*target_.data, "");

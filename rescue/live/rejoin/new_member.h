@@ -10,6 +10,9 @@ namespace rescue::rejoin {
 // The member list shows the learner as a voter, so etcd will never promote it (raft_roles.h).
 inline constexpr std::string_view kFalseVoter = "learner-listed-as-voter";
 
+// Something has deleted or replaced the files that `rejoin` prepared.
+inline constexpr std::string_view kDataReplaced = "data-replaced";
+
 class NewMember {
  public:
   // All references must outlive this object.
@@ -18,7 +21,7 @@ class NewMember {
       : id_(id), target_(target), client_(client), watcher_(watcher), membership_(membership) {}
 
   // Waits for it to catch up, and promotes it. With `is_started`, the operator is not asked to start
-  // etcd. Errors: "rejoin-timeout"; kVerificationFailed kFalseVoter, "log-diverges",
+  // etcd. Errors: "rejoin-timeout"; kVerificationFailed kFalseVoter, kDataReplaced, "log-diverges",
   // "quota-too-small".
   Status MakeVoter(bool is_started);
   // Returns the number of voters. Errors: kVerificationFailed "hash-mismatch", "quota-too-small".
@@ -32,6 +35,7 @@ class NewMember {
   Result<bool> IsCaughtUp(const Cluster& cluster);
   Result<bool> IsPromoted(const Cluster& cluster);
   Status CheckIsRunning();
+  Status CheckFilesRemain(bool is_listed);
   Status CheckQuota(const Cluster& cluster, const ClusterMember& own,
                     bool always_list_alarms = false);
   void ProposeEntry(const Cluster& cluster);
@@ -57,6 +61,7 @@ class NewMember {
   std::uint64_t last_index_ = 0;
   std::chrono::steady_clock::time_point wal_read_at_ = std::chrono::steady_clock::now();
   std::chrono::steady_clock::time_point proposed_at_;
+  std::chrono::steady_clock::time_point files_seen_at_ = wal_read_at_;
 };
 
 }  // namespace rescue::rejoin

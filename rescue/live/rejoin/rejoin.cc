@@ -159,6 +159,20 @@ Status Rejoin::Observe(SecretBytes password) {
   return {};
 }
 
+// Returns the request with what this run has learned from files that a start script may delete.
+std::string Rejoin::CompleteCommand() const {
+  std::string command = request_.command;
+  const auto add = [&](std::string_view option, const std::vector<std::string>& values) {
+    const std::string value = fmt::to_string(fmt::join(values, ","));
+    if (!value.empty()) command += fmt::format(" {} {}", option, ShellWord(value));
+  };
+  if (request_.data_directory.empty()) add("--data-dir", {outcome_.directory});
+  if (request_.access.endpoints.empty()) add("--endpoints", watcher_->endpoints());
+  if (request_.name.empty()) add("--name", {outcome_.plan->name});
+  if (request_.peer_urls.empty()) add("--peer-url", outcome_.plan->peer_urls);
+  return command;
+}
+
 Status Rejoin::WithAdvice(Status status) {
   if (status) return status;
   Error& error = status.error();
@@ -176,7 +190,10 @@ Status Rejoin::WithAdvice(Status status) {
   const bool can_continue = error.code == "rejoin-timeout" ||
                             (error.kind == ErrorKind::kVerificationFailed && !error.steps.empty());
   if (can_continue && (error.steps.empty() || error.steps.back().action != Action::kDiagnose)) {
-    error.steps.push_back({.command = request_.command, .action = Action::kRejoin});
+    const bool may_lose_marker = error.code == kDataReplaced ||
+                                 (outcome_.has_begun && target.places.host.kind->name == "bitnami");
+    error.steps.push_back({.command = may_lose_marker ? CompleteCommand() : request_.command,
+                           .action = Action::kRejoin});
   }
   return status;
 }
@@ -286,7 +303,9 @@ Status Rejoin::Join(Plan& plan, const Progress& progress) {
     return {};
   }
   const Error& error = voters.error();
-  if (is_stuck || error.code == "log-diverges" || error.code == "quota-too-small") {
+  // A learner without its files would block the start script's own `member add`.
+  if (is_stuck || error.code == kDataReplaced || error.code == "log-diverges" ||
+      error.code == "quota-too-small") {
     return Fail(membership.Withdraw(outcome_.member_id, error));
   }
   return Fail(error);

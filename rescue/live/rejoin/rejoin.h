@@ -60,6 +60,7 @@ class Rejoin {
   Status Replace(const Progress& progress);
   Status Join(Plan& plan, const Progress& progress);
   Result<Plan> PlanForFalseVoter();
+  std::string CompleteCommand() const;
   Status WithAdvice(Status status);
 
   const Request request_;

@@ -28,9 +28,21 @@ void TakeClusterObject(const FileView& data, node::Node& host) {
   host.cluster = annotation("name");
 }
 
+// The path in the container decides. Where only the volume is known, the image's user does.
+bool HasBitnamiImage(const node::Layout& layout, const FileView& data) {
+  constexpr std::uint32_t kBitnamiUser = 1001;
+  std::string inside = layout.etcd ? layout.etcd->data_dir : "";
+  if (inside.empty() && layout.pod && !layout.is_mounted)
+    inside = node::ReadLoggedStart(*MachineFiles(), *layout.pod).data_dir;
+  if (!inside.empty()) return inside.contains("/bitnami/");
+  const auto status = data.Stat("");
+  return LastName(layout.data_directory) == "data" && status &&
+         status->attributes.uid == kBitnamiUser;
+}
+
 // Newer versions of Bitnami's chart leave no sign of their own on the volume.
-void RecognizeChart(const node::Layout& layout, const std::vector<std::string>& urls,
-                    node::Node& host) {
+void RecognizeChart(const node::Layout& layout, const FileView& data,
+                    const std::vector<std::string>& urls, node::Node& host) {
   const node::NodeKind& chart = node::KindOf("bitnami");
   const bool has_its_path = layout.data_directory.starts_with("bitnami/etcd/");
   const bool has_its_service = std::ranges::any_of(urls, [&](const std::string& url) {
@@ -38,10 +50,12 @@ void RecognizeChart(const node::Layout& layout, const std::vector<std::string>& 
     return address && address->service.ends_with(chart.service_suffix);
   });
   if (!has_its_service || (!has_its_path && !host.kind->name.starts_with("statefulset"))) return;
-  // Other charts call their service the same, but keep their data at the top of the volume.
-  if (!host.claim_template.is_known() && LastName(layout.data_directory) == "data") {
-    host.claim_template = node::NodeOfKind(chart).claim_template;
+  // Other charts call their service the same, but HyperShift does not.
+  if (!has_its_path && !HasBitnamiImage(layout, data)) {
+    host.kind = &node::KindOf("statefulset-volume");
+    return;
   }
+  if (!host.claim_template.is_known()) host.claim_template = node::NodeOfKind(chart).claim_template;
   host.kind = &chart;
 }
 
@@ -54,7 +68,7 @@ void TakeMembers(const node::Layout& layout, const FileView& data, node::Node& h
     }
     host.replicas = procedures::CountReplicas(backend->members);
   }
-  RecognizeChart(layout, urls, host);
+  RecognizeChart(layout, data, urls, host);
   node::TakePeerUrls(host, urls);
 }
 

@@ -36,7 +36,7 @@ std::string WalDirectoryOf(const Target& target) {
 
 bool MayBeDeletedByScript(const Target& target, const std::string& data) {
   if (data.contains("/bitnami/") || IsThere(data + "/member_id") ||
-      IsThere(data + "/new_member_envs")) {
+      IsThere(data + "/new_member_envs") || IsThere(JoinPath(ParentPath(data), kRemovalRecord))) {
     return true;
   }
   // The data is one level below the root of a volume, and it is not known how etcd is started.

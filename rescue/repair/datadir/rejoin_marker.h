@@ -14,6 +14,10 @@ inline constexpr std::string_view kRejoinMarker = "unfinished";
 // WAL, and cannot read it.
 inline constexpr std::string_view kRejoinGuard = "member/wal/ffffffffffffffff-fffffffffffffffe.wal";
 
+// The preStop hook of Bitnami's chart leaves this file beside the data directory. The start script
+// then empties that directory.
+inline constexpr std::string_view kRemovalRecord = "member_removal.log";
+
 // Returns the names of the runs that have a marker, oldest first.
 Result<std::vector<std::string>> FindUnfinishedRejoins(const FileView& data);
 
