@@ -228,6 +228,10 @@ Detected Healthy(const Situation& s) {
   }
   return Cause{.severity = Severity::kNone,
                .summary = fmt::format("etcd on {} is healthy.", s.name),
+               .evidence = !s.data.keys ? ""
+                           : *s.data.keys == 0
+                               ? "it serves no keys"
+                               : Plural(*s.data.keys, "it serves # key", "it serves # keys"),
                .cure = Cure::kNone,
                .note = std::move(note),
                .steps = StepsOfHealthyMember(s)};

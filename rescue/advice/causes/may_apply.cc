@@ -35,8 +35,7 @@ std::string MustStayOff(const Members& members) {
 Status CheckNotConnected(const Situation& s) {
   if (!s.process.is_connected.is_yes()) return {};
   return WithSteps(
-      Fail(ErrorKind::kRefused, "in-use",
-           "etcd on this node is connected to another member, so the cluster may have quorum",
+      Fail(ErrorKind::kRefused, "in-use", "etcd on this node is still connected to another member",
            Offer("run `etcd-rescue diagnose {}` to see the state of the cluster. If quorum is "
                  "lost for good, {}, then run this command again",
                  TargetArguments(s.commands), InOneLine(s.commands.stop))),
@@ -187,7 +186,7 @@ Members FindMovedMembers(const Situation& s) {
   });
 }
 
-ApplyPermit DescribeDoubts(const Situation& s, const RunningMembers& running) {
+ApplyPermit DescribeDoubts(const Situation& s, const RunningMembers& running, bool is_restore) {
   ApplyPermit permit;
   permit.not_responding = Joined({s.stopped, s.unreachable});
   permit.question = AskWhetherOff(Joined({s.unreachable, s.not_asked}));
@@ -199,9 +198,10 @@ ApplyPermit DescribeDoubts(const Situation& s, const RunningMembers& running) {
         NamesOf(moved), Plural(moved.size(), "serves", "serve"));
   } else if (!s.stopped.empty()) {
     permit.caution =
-        fmt::format("the {} of {} {} up; unless `compare` chose this member, run diagnose first",
-                    Plural(s.stopped.size(), "machine", "machines"), NamesOf(s.stopped),
-                    Plural(s.stopped.size(), "is", "are"));
+        fmt::format("the {} of {} {} up{}", Plural(s.stopped.size(), "machine", "machines"),
+                    NamesOf(s.stopped), Plural(s.stopped.size(), "is", "are"),
+                    is_restore ? ", and may have newer data than the backup"
+                               : "; unless `compare` chose this member, run diagnose first");
   }
   permit.warning = running.Describe();
   permit.is_member_running = !permit.warning.empty();
@@ -276,7 +276,7 @@ Result<ApplyPermit> MayApply(const Observations& observations, const ApplyIntent
   if (!intent.ignores_running_members) RETURN_IF_ERROR(CheckNotConnected(s));
   const RunningMembers running(observations, s);
   RETURN_IF_ERROR(CheckRunningMembers(s, running, intent));
-  ApplyPermit permit = DescribeDoubts(s, running);
+  ApplyPermit permit = DescribeDoubts(s, running, intent.restores_backup);
   ASSIGN_OR_RETURN(permit.left_behind, CheckOtherCopies(s, intent));
   return permit;
 }

@@ -134,6 +134,7 @@ struct Data {
   bool can_undo = false;  // a rescue has written this data, and etcd has not started on it since
   std::vector<raftlog::Member> removed_by_rescue;  // set only with `can_undo`
   std::size_t peers_before_rescue = 0;             // from its report; set only while etcd runs
+  std::optional<std::uint64_t> keys;               // that it serves
 };
 
 // Another copy of this cluster's data on the same machine or disk.

@@ -8,6 +8,7 @@
 #include "rescue/live/check/readiness_backup.h"
 #include "rescue/live/local/directories.h"
 #include "rescue/live/local/observe_directory.h"
+#include "rescue/repair/datadir/leftovers.h"
 #include "rescue/repair/observe/certificate_checks.h"
 #include "rescue/repair/session/unlock.h"
 #include "rescue/unlock/disk/tree.h"
@@ -70,6 +71,7 @@ class LookAhead {
 
   void Run(const CheckOptions& options) {
     if (ready_.diagnosis.is_healthy() && !seen_.others.empty()) Praise("all members respond");
+    if (seen_.data.keys) Praise(Plural(*seen_.data.keys, "# key", "# keys"));
     LookAtVersion();
     if (target_.node && !Has(Topic::kManifest)) {
       for (const std::string& line : target_.node->layout.unread) Worry(Topic::kManifest, line);
@@ -81,6 +83,7 @@ class LookAhead {
     ValueCheck values(target_, observed_, options.backup);
     if (!options.backup.from.empty()) CheckBackup(options.backup, values, SaveStep(), ready_);
     values.Report(ready_);
+    LookAtLeftovers();
     if (!Has(Topic::kData) && !Has(Topic::kLog)) {
       ready_.fine.emplace(ready_.fine.begin(),
                           seen_.data.is_database_checked
@@ -148,6 +151,21 @@ class LookAhead {
     if (ready_.quota_used < kNearlyFull) return Praise(used);
     Worry(Topic::kQuota, used + "; at 100 %, etcd rejects all writes",
           AsScript(seen_.commands.free_quota));
+  }
+
+  void LookAtLeftovers() {
+    std::vector<std::string> old;
+    for (const datadir::MeasuredPath& it : datadir::ListLeftovers(target_)) {
+      if (it.bytes == 0 || std::time(nullptr) - SecondsOf(it.modified) <= 7 * kDay) continue;
+      old.push_back(fmt::format("{} ({})", Printable(it.path, 400), FormatSize(it.bytes)));
+    }
+    if (old.empty()) return;
+    ready_.notes.push_back(fmt::format(
+        "these undo journals or copies are older than a week, and can hold Secrets: {}{}",
+        fmt::join(old, ", "),
+        ready_.concerns.empty()
+            ? ". Delete them once you have checked the data and have a new backup"
+            : ""));
   }
 
   // A restore makes the new member beside the old one.

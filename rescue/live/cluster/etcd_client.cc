@@ -211,6 +211,16 @@ Result<etcd::KeyState> EtcdClient::GetKey(const std::string& endpoint, std::stri
   return key_value.second;
 }
 
+Result<std::uint64_t> EtcdClient::CountKeys(const std::string& endpoint) {
+  const ByteView all = AsBytes(std::string_view("\0", 1));
+  const std::uint64_t count_only = 1;
+  ASSIGN_OR_RETURN(const auto response, Range(endpoint, EncodeRequest(Field{1, all}, Field{2, all},
+                                                                      Field{9, count_only})));
+  std::uint64_t count = 0;
+  RETURN_IF_ERROR(ReadResponse(AsBytes(response), Field{4, count}));
+  return count;
+}
+
 Status EtcdClient::ForEachKey(const std::string& endpoint, std::string from, const std::string& to,
                               std::uint64_t revision, const KeyVisitor& visit) {
   constexpr std::string_view kNoEnd("\0", 1);

@@ -64,6 +64,7 @@ class EtcdClient {
   // Revision 0 is the current one. A key that does not exist has `created` 0.
   Result<etcd::KeyState> GetKey(const std::string& endpoint, std::string_view key,
                                 std::uint64_t revision);
+  Result<std::uint64_t> CountKeys(const std::string& endpoint);
   // Visits the keys from `from` up to `to`, which is empty for no limit, in pages of a few MiB.
   Status ForEachKey(const std::string& endpoint, std::string from, const std::string& to,
                     std::uint64_t revision, const KeyVisitor& visit);

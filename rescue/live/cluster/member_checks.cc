@@ -4,6 +4,7 @@
 
 #include "rescue/common/base/json.h"
 #include "rescue/common/base/side_by_side.h"
+#include "rescue/etcd/compare/read_keys.h"
 #include "rescue/live/cluster/divergence.h"
 #include "rescue/live/cluster/member_client.h"
 
@@ -149,6 +150,18 @@ Fact ReadNow(const datadir::Target& target, const Peer& peer) {
 
 Fact ConfirmRead(const datadir::Target& target, const Peer& peer) {
   return peer.read == ReadCheck::kConfirmed ? Fact::Yes() : ReadNow(target, peer);
+}
+
+std::optional<std::uint64_t> CountKeys(const datadir::Target& target,
+                                       const etcd::Findings& findings, const Peer& peer) {
+  constexpr std::uint64_t kMaxSizeToRead = 256 * kMiB;
+  EtcdClient client({LoadTlsForProbe(ClientTlsFiles(target)), {}, {}}, std::chrono::seconds(2));
+  if (const auto status = AskStatus(client, peer)) {
+    if (const auto count = client.CountKeys(status->second)) return *count;
+  }
+  if (!findings.backend || findings.backend->file_size > kMaxSizeToRead) return std::nullopt;
+  const auto keys = etcd::ReadKeys(*target.data, findings);
+  return keys && keys->gap.empty() ? std::optional(keys->CountLiveKeys()) : std::nullopt;
 }
 
 std::vector<MemberHash> HashMembers(const datadir::Target& target, const std::vector<Peer>& peers,

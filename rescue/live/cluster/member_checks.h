@@ -11,6 +11,10 @@ namespace rescue::live {
 // Returns whether a linearizable read succeeds within five seconds. Unknown if none could be sent.
 Fact ConfirmRead(const datadir::Target& target, const Peer& peer);
 
+// Asks the local member. If that needs a login, a small database is counted from its files.
+std::optional<std::uint64_t> CountKeys(const datadir::Target& target,
+                                       const etcd::Findings& findings, const Peer& peer);
+
 struct MemberHash {
   std::optional<std::uint64_t> revision = {};  // the member's newest
   std::optional<causes::KeyHash> hash = {};

@@ -5,6 +5,7 @@
 #include "rescue/common/base/holders.h"
 #include "rescue/common/base/text_encoding.h"
 #include "rescue/live/cluster/listed_urls.h"
+#include "rescue/live/cluster/member_checks.h"
 #include "rescue/live/cluster/members.h"
 #include "rescue/live/cluster/peer_probe.h"
 #include "rescue/live/cluster/running_copies.h"
@@ -66,9 +67,10 @@ void AddInventory(const datadir::Target& target, causes::Observations& seen) {
 }
 
 // A member without a peer URL was only assumed for a backup, and is not counted.
-std::size_t CountPeersBeforeRescue(const datadir::Target& target) {
+std::size_t CountPeersBeforeRescue(const Observation& observation) {
+  const datadir::Target& target = observation.target;
   if (!target.journal.files) return 0;
-  const auto removed = session::MissingBefore(target.journal);
+  const auto removed = session::MissingBefore(target.journal, observation.findings);
   if (!removed) return 0;
   return static_cast<std::size_t>(std::ranges::count_if(
       *removed, [](const raftlog::Member& member) { return !member.peer_urls.empty(); }));
@@ -130,7 +132,7 @@ void NodeSource::ProbeOnce(Observation& observation) {
   if (has_data) {
     seen.data.cluster_id = survey_.cluster_id;
     seen.data.is_removed = survey_.is_removed;
-    if (is_running) seen.data.peers_before_rescue = CountPeersBeforeRescue(observation.target);
+    if (is_running) seen.data.peers_before_rescue = CountPeersBeforeRescue(observation);
   }
   TakeSurvey(survey_, is_outside, seen);
   if (!survey_.local && is_running) {
@@ -169,6 +171,10 @@ void NodeSource::CompareMembers(Observation& observation) {
   // A stopped member is compared even in a quick run, because the advice may be to start it.
   const bool is_due = observation.options.check_database || !process_.observed.is_running;
   if (!observation.has_data() || !is_due) return;
+  if (observation.seen.self.reads.is_yes() && survey_.local &&
+      !observation.seen.data.corruption.any())
+    observation.seen.data.keys =
+        CountKeys(observation.target, *observation.findings, *survey_.local);
   CompareHashes(observation.target, *observation.findings, survey_, observation.seen);
 }
 

@@ -2,6 +2,7 @@
 #include "rescue/live/local/rejoin_status.h"
 #include "rescue/programs/toolbox/look.h"
 #include "rescue/repair/report/markdown.h"
+#include "rescue/repair/session/missing_members.h"
 
 namespace rescue::cli {
 namespace {
@@ -11,6 +12,13 @@ Result<std::string> TakeReport(const datadir::Target& target, Found& found) {
   const datadir::JournalPlace& journal = target.journal;
   ASSIGN_OR_RETURN(const auto kept, report::ReadKeptReport(*journal.files, journal.directory));
   const observe::Observed observed = live::Observe(target, {.check_database = false});
+  if (kept && observed.findings && session::IsOfOtherCluster(*kept, &*observed.findings)) {
+    return Fail(
+        ErrorKind::kRefused, "no-report",
+        fmt::format("the last recovery of {} was made for an earlier cluster, not for this one",
+                    target.name),
+        fmt::format("its report is {}/{}.report.txt", journal.display_path, kept->journal));
+  }
   std::optional<report::WayBack> way;
   if (!observed.error) {
     way = live::FindWayBack(target, *observed.findings, observed.observations, observed.diagnosis);

@@ -84,7 +84,8 @@ Result<Planned> Plan(const Instance& instance, Inspected inspected) {
     // For a single member, the answer depends on whether the plan writes.
     RETURN_IF_ERROR(instance.gate.Check(context.request, target, result));
     AddNodeWarnings(target, result);
-    result.missing_before = MissingBefore(target.journal).value_or(std::vector<raftlog::Member>());
+    result.missing_before = MissingBefore(target.journal, result.findings.get())
+                                .value_or(std::vector<raftlog::Member>());
     return {};
   });
 }
@@ -107,6 +108,8 @@ Result<Rehearsed> Rehearse(const Instance& instance, Planned planned) {
     AddMemberWarnings(context.request, gate.permit(), result);
     if (!instance.is_first) return {};
     if (result.plan->nothing_to_do()) result.former = ReadLastReport(instance.target().journal);
+    if (result.former && IsOfOtherCluster(*result.former, result.findings.get()))
+      result.former.reset();
     return instance.place.WeighOtherDisks(result);
   });
 }

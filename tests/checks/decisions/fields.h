@@ -59,7 +59,7 @@ RESCUE_FIELDS(causes::Repair, is_possible, options, consents, loss, needs_stoppe
 RESCUE_FIELDS(causes::Data, state, cluster_id, version, oldest_version, size, is_removed,
               has_current_members, hidden_learners, newer_history, is_database_checked,
               confirmed_values, corruption, alarms, upgrade, usage, beyond_compaction, summary,
-              repair, can_undo, removed_by_rescue, peers_before_rescue);
+              repair, can_undo, removed_by_rescue, peers_before_rescue, keys);
 RESCUE_FIELDS(causes::OtherCopy, data, path, is_other_member, is_from_rejoin, is_partial,
               is_given_up, put_back, is_outside, age);
 RESCUE_FIELDS(causes::PathProblem, text, cure, is_proven);
