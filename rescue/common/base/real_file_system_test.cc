@@ -12,6 +12,7 @@
 #include <filesystem>
 
 #include "tests/support/fixtures.h"
+#include "tests/support/refused_call.h"
 #include "tests/support/skip.h"
 
 namespace rescue {
@@ -243,6 +244,35 @@ TEST_CASE("Links can be read, and followed with a directory as the root") {
   CHECK_FALSE(root.files->OpenAsRoot("../c"));
   fs::create_directory_symlink("/proc/self/root", top / "magic");
   CHECK_FALSE(root.files->OpenAsRoot("magic"));
+}
+
+TEST_CASE("WithoutRenameFlagsARenameStillKeepsItsTarget") {
+  const Root root;
+  rescue::testing::WriteFileBytes(root.directory.path() / "a", AsBytes("a"));
+  rescue::testing::WriteFileBytes(root.directory.path() / "b", AsBytes("kept"));
+  Status onto_file;
+  Status onto_nothing;
+  REQUIRE(rescue::testing::WithRefusedCall(SYS_renameat2, EINVAL, [&] {
+    onto_file = root.files->Rename("a", "b");
+    onto_nothing = root.files->Rename("a", "c");
+  }));
+  CHECK_FALSE(onto_file);
+  CHECK(onto_nothing);
+  CHECK(root.files->Stat("b").value().size == 4);
+}
+
+TEST_CASE("ARefusedModificationTimeIsNoErrorForAWritableFile") {
+  const Root root;
+  rescue::testing::WriteFileBytes(root.directory.path() / "a", {});
+  const auto set_time = [&](const char* path, std::uint32_t error) {
+    Status status;
+    REQUIRE(rescue::testing::WithRefusedCall(
+        SYS_utimensat, error, [&] { status = root.files->SetModified(path, kNsPerSecond); }));
+    return status.has_value();
+  };
+  CHECK(set_time("a", EPERM));
+  CHECK_FALSE(set_time("missing", EPERM));
+  CHECK_FALSE(set_time("a", EIO));
 }
 
 }  // namespace rescue

@@ -307,5 +307,27 @@ TEST_CASE("AnEmptySnapshotIsPassedOverAndSaid") {
   CHECK(folder.Chosen()->reachable == 21);
 }
 
+TEST_CASE("AHigherRevisionBeatsALaterTimeOnlyIfItHasThatBackupsLastWrite") {
+  const auto branch = [](const std::string& key, std::uint64_t revision) {
+    History history = testing::SampleHistory(30);
+    while (history.revision() < revision) history.Put(key, "x").Delete(key);
+    return testing::WithDigest(
+        etcd::testing::MakeBackend(history, {.finished = history.revision()}).bytes());
+  };
+  const BackupFolder folder;
+  folder.files.File("etcd-2026-12-20.db", branch("/discarded", 901));
+  folder.files.File("etcd-2026-12-27.db", branch("/current", 91));
+  const auto chain = folder.Chosen();
+  REQUIRE_FALSE(chain);
+  CHECK(chain.error().hint.text().ends_with(
+      "--from /b/etcd-2026-12-27.db or --from /b/etcd-2026-12-20.db"));
+
+  const BackupFolder lagging;
+  const History history = testing::SampleHistory(30).Put("a", "x").Delete("a").Put("b", "x");
+  lagging.files.File("etcd-2026-12-20.db", testing::FullContent(history, 34));
+  lagging.files.File("etcd-2026-12-27.db", testing::FullContent(history, 33));
+  CHECK(lagging.Chosen().value().reachable == 34);
+}
+
 }  // namespace
 }  // namespace rescue::backup

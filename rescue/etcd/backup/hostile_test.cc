@@ -243,7 +243,7 @@ const std::vector<Case>& WrongObjects() {
          s.Full().FirstDelta().Raw("Incr-00000042-00000061-102.zlib",
                                    Joined(testing::Compress(SecondDelta(), kZlib), Text("x")));
        }},
-      {"two gzips in one object", "object-trailing-bytes", kNone,
+      {"two deltas in one gzip file", "delta-trailing-bytes", kNone,
        [](Sample& s) {
          const Bytes packed = testing::Compress(SecondDelta(), kGzip);
          s.Full().FirstDelta().Raw("Incr-00000042-00000061-102.gz", Joined(packed, packed));

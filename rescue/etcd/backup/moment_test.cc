@@ -12,10 +12,15 @@ TEST_CASE("ABackupIsNamedAsPeopleSpeakOfIt") {
   CHECK(Describe({kMade, false, 0}, kMade + 5 * kHour) ==
         "backup of 21 November 08:55 UTC, 5 hours old");
   CHECK(Describe({kMade, true, 7}, kMade + 9000 * kHour) ==
-        "backup of 21 November 2026 08:55 UTC (file modification time), revision 7, 375 days old");
+        "backup (file modified 21 November 2026 08:55 UTC), revision 7, at least 375 days old");
+  CHECK(Describe({kMade, true, 7}, kMade) ==
+        "backup (file modified 21 November 08:55 UTC), revision 7");
+  CHECK(Describe({TimeIn("2026-11-21.db"), false, 7}, kMade) ==
+        "backup of 21 November, revision 7");
+  CHECK(DescribeTime(0, true) == "date unknown");
   CHECK(Describe({kMade, false, 7}, kMade - kHour) ==
         "backup of 21 November 08:55 UTC, revision 7");
-  CHECK(Describe({0, false, 7}, kMade) == "backup, revision 7");
+  CHECK(Describe({0, false, 7}, kMade) == "backup of unknown date, revision 7");
 }
 
 TEST_CASE("TheTimeInANameIsReadAsPeopleWriteIt") {
@@ -30,6 +35,16 @@ TEST_CASE("TheTimeInANameIsReadAsPeopleWriteIt") {
   CHECK(TimeIn("on-demand-cp-0-1795219200") == kMidnight);
   CHECK(TimeIn("3.5.9_0000000000000017_etcd.backup") == 0);
   CHECK(TimeIn("port-2379-2380.db") == 0);
+}
+
+TEST_CASE("ADateThatCanBeReadInTwoWaysIsNotUsed") {
+  FileStatus file;
+  file.modified = 1'800'000'000 * kNsPerSecond;
+  const Moment moment = MomentOf(file, "etcd-02-11-2026.db");
+  CHECK(moment.by_file);
+  CHECK(moment.at == 1'800'000'000);
+  CHECK(HasDate("02-11-2026"));
+  CHECK(TimeIn("11-11-2026.db") == TimeIn("2026-11-11.db"));
 }
 
 }  // namespace rescue::backup

@@ -54,10 +54,12 @@ Records RecordsOf(const FileView& data) {
   return records;
 }
 
-Records RecordsUntil(const History& history, std::uint64_t revision) {
+// The full snapshots have no leases, so each write after revision `base` loses its lease.
+Records RecordsUntil(const History& history, std::uint64_t revision, std::uint64_t base) {
   Records records;
   const History until = history.Until(revision);
-  for (const Write& write : until.writes()) {
+  for (Write write : until.writes()) {
+    if (write.revision.main > base) write.lease = 0;
     records.emplace(etcd::testing::RevisionKey(write.revision, write.tombstone),
                     etcd::testing::KeyValue(write));
   }
@@ -154,12 +156,13 @@ TEST_CASE("A store of any compression gives every record exactly as etcd wrote i
   CHECK(built->revision == 1000);
   CHECK(built->repeated >= 4);
   CHECK(built->digest_matches);
-  CHECK(built->unknown_leases > 0);
+  CHECK(built->unknown_leases.size() == 4);
+  CHECK(built->detached_keys.contains("/registry/txn/b"));
   // Where 3.4 and 3.5 look for the version of the cluster, as with etcdutl: they would refuse a newer.
   const auto snaps = etcd::Inspect(*directory.data, {false, {}})->snaps;
   REQUIRE(snaps.size() == 1);
   CHECK(snaps.front().store.cluster_version.empty());
-  CHECK(RecordsOf(*directory.data) == RecordsUntil(history, 1000));
+  CHECK(RecordsOf(*directory.data) == RecordsUntil(history, 1000, built->base_revision));
 }
 
 TEST_CASE("Two snapshotters in one store repeat each other's changes, and none is lost") {
@@ -175,7 +178,7 @@ TEST_CASE("Two snapshotters in one store repeat each other's changes, and none i
   INFO((built ? std::string() : built.error().message));
   REQUIRE(built);
   CHECK(built->repeated > 4);
-  CHECK(RecordsOf(*directory.data) == RecordsUntil(history, 1000));
+  CHECK(RecordsOf(*directory.data) == RecordsUntil(history, 1000, built->base_revision));
 }
 
 TEST_CASE("A damaged object that is not needed blocks nothing") {
@@ -192,7 +195,7 @@ TEST_CASE("A damaged object that is not needed blocks nothing") {
   const auto built = Restore(*directory.data, store.path(), {});
   INFO((built ? std::string() : built.error().message));
   REQUIRE(built);
-  CHECK(RecordsOf(*directory.data) == RecordsUntil(history, 1000));
+  CHECK(RecordsOf(*directory.data) == RecordsUntil(history, 1000, built->base_revision));
 }
 
 TEST_CASE("Deltas that only their names join are of two pasts, and refused") {
@@ -222,7 +225,7 @@ TEST_CASE("A point in time ends there, in the middle of a delta or at its end") 
   INFO((built ? std::string() : built.error().message));
   REQUIRE(built);
   CHECK(built->revision == revision);
-  CHECK(RecordsOf(*directory.data) == RecordsUntil(history, revision));
+  CHECK(RecordsOf(*directory.data) == RecordsUntil(history, revision, built->base_revision));
 }
 
 TEST_CASE("A restore that stops before the end of a store is bumped beyond that end") {
@@ -247,7 +250,7 @@ TEST_CASE("A bump and its compaction mark are written after the last delta") {
   wanted.member.bump_revision = 1'000'000;
   wanted.member.mark_compacted = true;
   REQUIRE(Restore(*directory.data, store.path(), wanted));
-  Records expected = RecordsUntil(history, 1000);
+  Records expected = RecordsUntil(history, 1000, 404);
   expected.emplace(etcd::testing::RevisionKey({1'001'000, 0}), "");
   CHECK(RecordsOf(*directory.data) == expected);
   const auto findings = etcd::Inspect(*directory.data);
@@ -287,7 +290,7 @@ TEST_CASE("The old member stays beside the new one, and undo brings it back") {
   const auto built = Restore(**data, store.path(), wanted);
   INFO((built ? std::string() : built.error().message));
   REQUIRE(built);
-  CHECK(RecordsOf(**data) == RecordsUntil(history, 301));
+  CHECK(RecordsOf(**data) == RecordsUntil(history, 301, built->base_revision));
   CHECK((*data)->Stat("member.before-restore/snap/db"));
   CHECK((*data)->Stat("member/restored"));
   // Owner and modes are those of the old one.
@@ -353,7 +356,8 @@ TEST_CASE("A snapshot file is judged by its digest, and one without is walked") 
     wanted.path = name;
     wanted.source.accept_hash_mismatch = accept;
     const auto built = Restore(*directory.data, files.path(), wanted);
-    if (built) CHECK(RecordsOf(*directory.data) == RecordsUntil(history, 301));
+    if (built)
+      CHECK(RecordsOf(*directory.data) == RecordsUntil(history, 301, built->base_revision));
     if (built || built.error().code != "apply-rolled-back") return CodeOf(built);
     CHECK_FALSE(directory.data->Stat("member"));
     return built.error().message;
@@ -459,7 +463,7 @@ TEST_CASE("A restore that dies at any operation leaves the old member or the res
   start.SyncAll();
   Tree before = TreeOf(start, kJournals);
   ForgetRootTime(before);
-  const Records expected = RecordsUntil(history, 61);
+  const Records expected = RecordsUntil(history, 61, 32);
   const auto unsynced = GENERATE_SAMPLE(Unsynced::kLost, Unsynced::kKept, Unsynced::kRandomSubset);
   std::size_t old_members = 0;
   std::size_t new_members = 0;
@@ -538,8 +542,11 @@ TEST_CASE("Real stores are restored to exactly the key space that the live etcd 
     }));
     std::map<std::string, Value> wanted;
     for (const auto& key : expected.at("keys")) {
+      const std::uint64_t lease = key.at("lease");
+      const bool exists =
+          compat::Contains(built->restored.backend->leases, lease, &etcd::Lease::id);
       wanted[key.at("key_b64")] = {key.at("value_sha256"), key.at("create_revision"),
-                                   key.at("mod_revision"), key.at("version"), key.at("lease")};
+                                   key.at("mod_revision"), key.at("version"), exists ? lease : 0};
     }
     CHECK(keys == wanted);
   }

@@ -2,6 +2,7 @@
 
 #include <cctype>
 
+#include "rescue/etcd/backup/archive.h"
 #include "rescue/etcd/backup/encryption_finder.h"
 #include "rescue/etcd/bolt/database.h"
 #include "rescue/etcd/bolt/meta.h"
@@ -177,6 +178,18 @@ Result<SnapshotFile> JudgeSnapshot(const ReadableFile& file, const JudgeOptions&
   found.has_trailer = etcd::HasSnapshotTrailer(found.size);
   ASSIGN_OR_RETURN(const bool readable, JudgePages(file, found));
   if (!readable) return found;
+  // `gzip -c *.db` joins its files, and the first one would pass for a copy of a database.
+  constexpr std::uint64_t kHeaderBytes = 32;
+  const std::uint64_t end = found.backend_size + kSha256Size;
+  if (found.size >= end + kHeaderBytes) {
+    ASSIGN_OR_RETURN(const Bytes next, ReadExactly(file, end, kHeaderBytes));
+    if (StartsAsBackend(next)) {
+      found.verdict = Verdict::kNotABackend;
+      found.reason =
+          fmt::format("several snapshots are joined in this file; the first has {} bytes", end);
+      return found;
+    }
+  }
   found.verdict = Verdict::kNoTrailer;
   found.reason = found.has_trailer ? "the SHA-256 checksum was not verified"
                                    : "the file has no SHA-256 checksum";

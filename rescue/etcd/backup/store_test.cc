@@ -97,6 +97,7 @@ TEST_CASE("TwoStoresInOneFolderMustBeToldApart") {
   const auto store = OnlyStore(*catalogue);
   REQUIRE_FALSE(store);
   CHECK(store.error().code == "several-stores");
+  CHECK(store.error().message.starts_with("found backups in 2 directories: "));
   CHECK(OnlyStore(*ListStore(**view, "etcd-events")));
   CHECK(OnlyStore(*ListStore(**view, "etcd-main/v2")));
   const auto nowhere = ListStore(**view, "nowhere");

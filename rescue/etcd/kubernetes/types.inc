@@ -1,4 +1,4 @@
-// Made by make-types, at last of Kubernetes 1.37.2; types.h says how to read it.
+// Made by make-types, at last of Kubernetes 1.38.0; types.h says how to read it.
 R"(
 admissionregistration.k8s.io/v1.ApplyConfiguration 1expression:s
 admissionregistration.k8s.io/v1.AuditAnnotation 1key:s 2valueExpression:s
@@ -86,7 +86,8 @@ apps/v1.DaemonSet 1metadata:meta.k8s.io/v1.ObjectMeta 2spec:apps/v1.DaemonSetSpe
 apps/v1.DaemonSetSpec 1selector:meta.k8s.io/v1.LabelSelector 2template:v1.PodTemplateSpec 3updateStrategy:apps/v1.DaemonSetUpdateStrategy 4minReadySeconds:i 6revisionHistoryLimit:i!
 apps/v1.DaemonSetUpdateStrategy 1type:s 2rollingUpdate:apps/v1.RollingUpdateDaemonSet
 apps/v1.Deployment 1metadata:meta.k8s.io/v1.ObjectMeta 2spec:apps/v1.DeploymentSpec 3status:-
-apps/v1.DeploymentSpec 1replicas:i! 2selector:meta.k8s.io/v1.LabelSelector 3template:v1.PodTemplateSpec 4strategy:apps/v1.DeploymentStrategy 5minReadySeconds:i 6revisionHistoryLimit:i! 7paused:o 9progressDeadlineSeconds:i!
+apps/v1.DeploymentSchedulingConfiguration 1schedulingPolicy:scheduling.k8s.io/v1.WorkloadPodGroupSchedulingPolicy 2schedulingConstraints:scheduling.k8s.io/v1.WorkloadPodGroupSchedulingConstraints 3disruptionMode:scheduling.k8s.io/v1.WorkloadPodGroupDisruptionMode 4resourceClaims[scheduling.k8s.io/v1.WorkloadPodGroupResourceClaim
+apps/v1.DeploymentSpec 1replicas:i! 2selector:meta.k8s.io/v1.LabelSelector 3template:v1.PodTemplateSpec 4strategy:apps/v1.DeploymentStrategy 5minReadySeconds:i 6revisionHistoryLimit:i! 7paused:o 9progressDeadlineSeconds:i! 10scheduling:apps/v1.DeploymentSchedulingConfiguration
 apps/v1.DeploymentStrategy 1type:s 2rollingUpdate:apps/v1.RollingUpdateDeployment
 apps/v1.ReplicaSet 1metadata:meta.k8s.io/v1.ObjectMeta 2spec:apps/v1.ReplicaSetSpec 3status:-
 apps/v1.ReplicaSetSpec 1replicas:i! 2selector:meta.k8s.io/v1.LabelSelector 3template:v1.PodTemplateSpec 4minReadySeconds:i
@@ -100,7 +101,8 @@ apps/v1.StatefulSetSpec 1replicas:i! 2selector:meta.k8s.io/v1.LabelSelector 3tem
 apps/v1.StatefulSetUpdateStrategy 1type:s 2rollingUpdate:apps/v1.RollingUpdateStatefulSetStrategy
 apps/v1beta1.ControllerRevision 1metadata:meta.k8s.io/v1.ObjectMeta 2data:R 3revision:i
 apps/v1beta1.Deployment 1metadata:meta.k8s.io/v1.ObjectMeta 2spec:apps/v1beta1.DeploymentSpec 3status:-
-apps/v1beta1.DeploymentSpec 1replicas:i! 2selector:meta.k8s.io/v1.LabelSelector 3template:v1.PodTemplateSpec 4strategy:apps/v1beta1.DeploymentStrategy 5minReadySeconds:i 6revisionHistoryLimit:i! 7paused:o 8rollbackTo:apps/v1beta1.RollbackConfig 9progressDeadlineSeconds:i!
+apps/v1beta1.DeploymentSchedulingConfiguration 1schedulingPolicy:scheduling.k8s.io/v1.WorkloadPodGroupSchedulingPolicy 2schedulingConstraints:scheduling.k8s.io/v1.WorkloadPodGroupSchedulingConstraints 3disruptionMode:scheduling.k8s.io/v1.WorkloadPodGroupDisruptionMode 4resourceClaims[scheduling.k8s.io/v1.WorkloadPodGroupResourceClaim
+apps/v1beta1.DeploymentSpec 1replicas:i! 2selector:meta.k8s.io/v1.LabelSelector 3template:v1.PodTemplateSpec 4strategy:apps/v1beta1.DeploymentStrategy 5minReadySeconds:i 6revisionHistoryLimit:i! 7paused:o 8rollbackTo:apps/v1beta1.RollbackConfig 9progressDeadlineSeconds:i! 10scheduling:apps/v1beta1.DeploymentSchedulingConfiguration
 apps/v1beta1.DeploymentStrategy 1type:s 2rollingUpdate:apps/v1beta1.RollingUpdateDeployment
 apps/v1beta1.RollbackConfig 1revision:i
 apps/v1beta1.RollingUpdateDeployment 1maxUnavailable:N! 2maxSurge:N!
@@ -117,7 +119,8 @@ apps/v1beta2.DaemonSet 1metadata:meta.k8s.io/v1.ObjectMeta 2spec:apps/v1beta2.Da
 apps/v1beta2.DaemonSetSpec 1selector:meta.k8s.io/v1.LabelSelector 2template:v1.PodTemplateSpec 3updateStrategy:apps/v1beta2.DaemonSetUpdateStrategy 4minReadySeconds:i 6revisionHistoryLimit:i!
 apps/v1beta2.DaemonSetUpdateStrategy 1type:s 2rollingUpdate:apps/v1beta2.RollingUpdateDaemonSet
 apps/v1beta2.Deployment 1metadata:meta.k8s.io/v1.ObjectMeta 2spec:apps/v1beta2.DeploymentSpec 3status:-
-apps/v1beta2.DeploymentSpec 1replicas:i! 2selector:meta.k8s.io/v1.LabelSelector 3template:v1.PodTemplateSpec 4strategy:apps/v1beta2.DeploymentStrategy 5minReadySeconds:i 6revisionHistoryLimit:i! 7paused:o 9progressDeadlineSeconds:i!
+apps/v1beta2.DeploymentSchedulingConfiguration 1schedulingPolicy:scheduling.k8s.io/v1.WorkloadPodGroupSchedulingPolicy 2schedulingConstraints:scheduling.k8s.io/v1.WorkloadPodGroupSchedulingConstraints 3disruptionMode:scheduling.k8s.io/v1.WorkloadPodGroupDisruptionMode 4resourceClaims[scheduling.k8s.io/v1.WorkloadPodGroupResourceClaim
+apps/v1beta2.DeploymentSpec 1replicas:i! 2selector:meta.k8s.io/v1.LabelSelector 3template:v1.PodTemplateSpec 4strategy:apps/v1beta2.DeploymentStrategy 5minReadySeconds:i 6revisionHistoryLimit:i! 7paused:o 9progressDeadlineSeconds:i! 10scheduling:apps/v1beta2.DeploymentSchedulingConfiguration
 apps/v1beta2.DeploymentStrategy 1type:s 2rollingUpdate:apps/v1beta2.RollingUpdateDeployment
 apps/v1beta2.ReplicaSet 1metadata:meta.k8s.io/v1.ObjectMeta 2spec:apps/v1beta2.ReplicaSetSpec 3status:-
 apps/v1beta2.ReplicaSetSpec 1replicas:i! 2selector:meta.k8s.io/v1.LabelSelector 3template:v1.PodTemplateSpec 4minReadySeconds:i
@@ -180,13 +183,13 @@ autoscaling/v2beta2.ResourceMetricSource 1name:s 2target:autoscaling/v2beta2.Met
 batch/v1.CronJob 1metadata:meta.k8s.io/v1.ObjectMeta 2spec:batch/v1.CronJobSpec 3status:-
 batch/v1.CronJobSpec 1schedule:s 2startingDeadlineSeconds:i! 3concurrencyPolicy:s 4suspend:o! 5jobTemplate:batch/v1.JobTemplateSpec 6successfulJobsHistoryLimit:i! 7failedJobsHistoryLimit:i! 8timeZone:s!
 batch/v1.Job 1metadata:meta.k8s.io/v1.ObjectMeta 2spec:batch/v1.JobSpec 3status:-
-batch/v1.JobSchedulingConfiguration 1schedulingPolicy:scheduling.k8s.io/v1alpha3.WorkloadPodGroupSchedulingPolicy 2schedulingConstraints:scheduling.k8s.io/v1alpha3.WorkloadPodGroupSchedulingConstraints 3disruptionMode:scheduling.k8s.io/v1alpha3.WorkloadPodGroupDisruptionMode 4resourceClaims[scheduling.k8s.io/v1alpha3.WorkloadPodGroupResourceClaim
+batch/v1.JobSchedulingConfiguration 1schedulingPolicy:scheduling.k8s.io/v1.WorkloadPodGroupSchedulingPolicy 2schedulingConstraints:scheduling.k8s.io/v1.WorkloadPodGroupSchedulingConstraints 3disruptionMode:scheduling.k8s.io/v1.WorkloadPodGroupDisruptionMode 4resourceClaims[scheduling.k8s.io/v1.WorkloadPodGroupResourceClaim
 batch/v1.JobSpec 1parallelism:i! 2completions:i! 3activeDeadlineSeconds:i! 4selector:meta.k8s.io/v1.LabelSelector 5manualSelector:o! 6template:v1.PodTemplateSpec 7backoffLimit:i! 8ttlSecondsAfterFinished:i! 9completionMode:s! 10suspend:o! 11podFailurePolicy:batch/v1.PodFailurePolicy 12backoffLimitPerIndex:i! 13maxFailedIndexes:i! 14podReplacementPolicy:s! 15managedBy:s! 16successPolicy:batch/v1.SuccessPolicy 17scheduling:batch/v1.JobSchedulingConfiguration
 batch/v1.JobTemplateSpec 1metadata:meta.k8s.io/v1.ObjectMeta 2spec:batch/v1.JobSpec
 batch/v1.PodFailurePolicy 1rules[batch/v1.PodFailurePolicyRule
 batch/v1.PodFailurePolicyOnExitCodesRequirement 1containerName:s! 2operator:s 3values[i
 batch/v1.PodFailurePolicyOnPodConditionsPattern 1type:s 2status:s
-batch/v1.PodFailurePolicyRule 1action:s 2onExitCodes:batch/v1.PodFailurePolicyOnExitCodesRequirement 3onPodConditions[batch/v1.PodFailurePolicyOnPodConditionsPattern
+batch/v1.PodFailurePolicyRule 1action:s 2onExitCodes:batch/v1.PodFailurePolicyOnExitCodesRequirement 3onPodConditions[batch/v1.PodFailurePolicyOnPodConditionsPattern 4name:s!
 batch/v1.SuccessPolicy 1rules[batch/v1.SuccessPolicyRule
 batch/v1.SuccessPolicyRule 1succeededIndexes:s! 2succeededCount:i!
 batch/v1beta1.CronJob 1metadata:meta.k8s.io/v1.ObjectMeta 2spec:batch/v1beta1.CronJobSpec 3status:-
@@ -250,7 +253,8 @@ extensions/v1beta1.DaemonSet 1metadata:meta.k8s.io/v1.ObjectMeta 2spec:extension
 extensions/v1beta1.DaemonSetSpec 1selector:meta.k8s.io/v1.LabelSelector 2template:v1.PodTemplateSpec 3updateStrategy:extensions/v1beta1.DaemonSetUpdateStrategy 4minReadySeconds:i 5templateGeneration:i 6revisionHistoryLimit:i!
 extensions/v1beta1.DaemonSetUpdateStrategy 1type:s 2rollingUpdate:extensions/v1beta1.RollingUpdateDaemonSet
 extensions/v1beta1.Deployment 1metadata:meta.k8s.io/v1.ObjectMeta 2spec:extensions/v1beta1.DeploymentSpec 3status:-
-extensions/v1beta1.DeploymentSpec 1replicas:i! 2selector:meta.k8s.io/v1.LabelSelector 3template:v1.PodTemplateSpec 4strategy:extensions/v1beta1.DeploymentStrategy 5minReadySeconds:i 6revisionHistoryLimit:i! 7paused:o 8rollbackTo:extensions/v1beta1.RollbackConfig 9progressDeadlineSeconds:i!
+extensions/v1beta1.DeploymentSchedulingConfiguration 1schedulingPolicy:scheduling.k8s.io/v1.WorkloadPodGroupSchedulingPolicy 2schedulingConstraints:scheduling.k8s.io/v1.WorkloadPodGroupSchedulingConstraints 3disruptionMode:scheduling.k8s.io/v1.WorkloadPodGroupDisruptionMode 4resourceClaims[scheduling.k8s.io/v1.WorkloadPodGroupResourceClaim
+extensions/v1beta1.DeploymentSpec 1replicas:i! 2selector:meta.k8s.io/v1.LabelSelector 3template:v1.PodTemplateSpec 4strategy:extensions/v1beta1.DeploymentStrategy 5minReadySeconds:i 6revisionHistoryLimit:i! 7paused:o 8rollbackTo:extensions/v1beta1.RollbackConfig 9progressDeadlineSeconds:i! 10scheduling:extensions/v1beta1.DeploymentSchedulingConfiguration
 extensions/v1beta1.DeploymentStrategy 1type:s 2rollingUpdate:extensions/v1beta1.RollingUpdateDeployment
 extensions/v1beta1.FSGroupStrategyOptions 1rule:s 2ranges[extensions/v1beta1.IDRange
 extensions/v1beta1.HTTPIngressPath 1path:s 2backend:extensions/v1beta1.IngressBackend 3pathType:s!
@@ -493,8 +497,10 @@ resource.k8s.io/v1.CELDeviceSelector 1expression:s
 resource.k8s.io/v1.CapacityRequestPolicy 1default:Q! 3validValues[Q 4validRange:resource.k8s.io/v1.CapacityRequestPolicyRange
 resource.k8s.io/v1.CapacityRequestPolicyRange 1min:Q! 2max:Q! 3step:Q!
 resource.k8s.io/v1.CapacityRequirements 1requests{Q
-resource.k8s.io/v1.Counter 1value:Q
+resource.k8s.io/v1.Counter 1value:Q 2consumptionPolicy:resource.k8s.io/v1.CapacityRequestPolicy
+resource.k8s.io/v1.CounterRequirement 1value:Q! 2valueFrom:resource.k8s.io/v1.CounterValueFrom
 resource.k8s.io/v1.CounterSet 1name:s 2counters{resource.k8s.io/v1.Counter
+resource.k8s.io/v1.CounterValueFrom 1capacityName:s
 resource.k8s.io/v1.Device 1name:s 2attributes{resource.k8s.io/v1.DeviceAttribute 3capacity{resource.k8s.io/v1.DeviceCapacity 4consumesCounters[resource.k8s.io/v1.DeviceCounterConsumption 5nodeName:s! 6nodeSelector:v1.NodeSelector 7allNodes:o! 8taints[resource.k8s.io/v1.DeviceTaint 9bindsToNode:o! 10bindingConditions[s 11bindingFailureConditions[s 12allowMultipleAllocations:o! 14nodeAllocatableResources{resource.k8s.io/v1.NodeAllocatableResource
 resource.k8s.io/v1.DeviceAttribute 2int:i! 3bool:o! 4string:s! 5version:s! 6ints[i 7bools[o 8strings[s 9versions[s
 resource.k8s.io/v1.DeviceCapacity 1value:Q 2requestPolicy:resource.k8s.io/v1.CapacityRequestPolicy
@@ -502,10 +508,10 @@ resource.k8s.io/v1.DeviceClaim 1requests[resource.k8s.io/v1.DeviceRequest 2const
 resource.k8s.io/v1.DeviceClaimConfiguration 1requests[s 2:resource.k8s.io/v1.DeviceConfiguration
 resource.k8s.io/v1.DeviceClass 1metadata:meta.k8s.io/v1.ObjectMeta 2spec:resource.k8s.io/v1.DeviceClassSpec
 resource.k8s.io/v1.DeviceClassConfiguration 1:resource.k8s.io/v1.DeviceConfiguration
-resource.k8s.io/v1.DeviceClassSpec 1selectors[resource.k8s.io/v1.DeviceSelector 2config[resource.k8s.io/v1.DeviceClassConfiguration 4extendedResourceName:s!
+resource.k8s.io/v1.DeviceClassSpec 1selectors[resource.k8s.io/v1.DeviceSelector 2config[resource.k8s.io/v1.DeviceClassConfiguration 4extendedResourceName:s! 5extendedResourceRequest:resource.k8s.io/v1.ExtendedResourceRequest
 resource.k8s.io/v1.DeviceConfiguration 1opaque:resource.k8s.io/v1.OpaqueDeviceConfiguration
 resource.k8s.io/v1.DeviceConstraint 1requests[s 2matchAttribute:s! 3distinctAttribute:s!
-resource.k8s.io/v1.DeviceCounterConsumption 1counterSet:s 2counters{resource.k8s.io/v1.Counter 3compatibilityGroups[s
+resource.k8s.io/v1.DeviceCounterConsumption 1counterSet:s 2counters{resource.k8s.io/v1.CounterRequirement 3compatibilityGroups[s
 resource.k8s.io/v1.DeviceDerivedAttribute 1name:s 2expression:s
 resource.k8s.io/v1.DeviceRequest 1name:s 2exactly:resource.k8s.io/v1.ExactDeviceRequest 3firstAvailable[resource.k8s.io/v1.DeviceSubRequest
 resource.k8s.io/v1.DeviceSelector 1cel:resource.k8s.io/v1.CELDeviceSelector
@@ -513,9 +519,10 @@ resource.k8s.io/v1.DeviceSubRequest 1name:s 2deviceClassName:s 3selectors[resour
 resource.k8s.io/v1.DeviceTaint 1key:s 2value:s 3effect:s 4timeAdded:T!
 resource.k8s.io/v1.DeviceTaintRule 1metadata:meta.k8s.io/v1.ObjectMeta 2spec:resource.k8s.io/v1.DeviceTaintRuleSpec 3status:-
 resource.k8s.io/v1.DeviceTaintRuleSpec 1deviceSelector:resource.k8s.io/v1.DeviceTaintSelector 2taint:resource.k8s.io/v1.DeviceTaint
-resource.k8s.io/v1.DeviceTaintSelector 2driver:s! 3pool:s! 4device:s!
+resource.k8s.io/v1.DeviceTaintSelector 2driver:s! 3pool:s! 4device:s! 6all:o!
 resource.k8s.io/v1.DeviceToleration 1key:s 2operator:s 3value:s 4effect:s 5tolerationSeconds:i!
 resource.k8s.io/v1.ExactDeviceRequest 1deviceClassName:s 2selectors[resource.k8s.io/v1.DeviceSelector 3allocationMode:s 4count:i 5adminAccess:o! 6tolerations[resource.k8s.io/v1.DeviceToleration 7capacity:resource.k8s.io/v1.CapacityRequirements 8derivedAttributes[resource.k8s.io/v1.DeviceDerivedAttribute
+resource.k8s.io/v1.ExtendedResourceRequest 1capacity:resource.k8s.io/v1.CapacityRequirements
 resource.k8s.io/v1.NodeAllocatableMapping 1capacityKey:s! 2capacityMultiplier:Q! 3deviceMultiplier:Q!
 resource.k8s.io/v1.NodeAllocatableOverhead 1perPod:Q! 2perContainer:Q!
 resource.k8s.io/v1.NodeAllocatableResource 3mapping:resource.k8s.io/v1.NodeAllocatableMapping 4overhead:resource.k8s.io/v1.NodeAllocatableOverhead
@@ -552,7 +559,7 @@ resource.k8s.io/v1alpha3.DeviceSelector 1cel:resource.k8s.io/v1alpha3.CELDeviceS
 resource.k8s.io/v1alpha3.DeviceTaint 1key:s 2value:s 3effect:s 4timeAdded:T!
 resource.k8s.io/v1alpha3.DeviceTaintRule 1metadata:meta.k8s.io/v1.ObjectMeta 2spec:resource.k8s.io/v1alpha3.DeviceTaintRuleSpec 3status:-
 resource.k8s.io/v1alpha3.DeviceTaintRuleSpec 1deviceSelector:resource.k8s.io/v1alpha3.DeviceTaintSelector 2taint:resource.k8s.io/v1alpha3.DeviceTaint
-resource.k8s.io/v1alpha3.DeviceTaintSelector 2driver:s! 3pool:s! 4device:s!
+resource.k8s.io/v1alpha3.DeviceTaintSelector 2driver:s! 3pool:s! 4device:s! 6all:o!
 resource.k8s.io/v1alpha3.OpaqueDeviceConfiguration 1driver:s 2parameters:R
 resource.k8s.io/v1alpha3.ResourceClaim 1metadata:meta.k8s.io/v1.ObjectMeta 2spec:resource.k8s.io/v1alpha3.ResourceClaimSpec 3status:-
 resource.k8s.io/v1alpha3.ResourceClaimSpec 1devices:resource.k8s.io/v1alpha3.DeviceClaim
@@ -568,8 +575,10 @@ resource.k8s.io/v1beta1.CELDeviceSelector 1expression:s
 resource.k8s.io/v1beta1.CapacityRequestPolicy 1default:Q! 3validValues[Q 4validRange:resource.k8s.io/v1beta1.CapacityRequestPolicyRange
 resource.k8s.io/v1beta1.CapacityRequestPolicyRange 1min:Q! 2max:Q! 3step:Q!
 resource.k8s.io/v1beta1.CapacityRequirements 1requests{Q
-resource.k8s.io/v1beta1.Counter 1value:Q
+resource.k8s.io/v1beta1.Counter 1value:Q 2consumptionPolicy:resource.k8s.io/v1beta1.CapacityRequestPolicy
+resource.k8s.io/v1beta1.CounterRequirement 1value:Q! 2valueFrom:resource.k8s.io/v1beta1.CounterValueFrom
 resource.k8s.io/v1beta1.CounterSet 1name:s 2counters{resource.k8s.io/v1beta1.Counter
+resource.k8s.io/v1beta1.CounterValueFrom 1capacityName:s
 resource.k8s.io/v1beta1.Device 1name:s 2basic:resource.k8s.io/v1beta1.BasicDevice
 resource.k8s.io/v1beta1.DeviceAttribute 2int:i! 3bool:o! 4string:s! 5version:s! 6ints[i 7bools[o 8strings[s 9versions[s
 resource.k8s.io/v1beta1.DeviceCapacity 1value:Q 2requestPolicy:resource.k8s.io/v1beta1.CapacityRequestPolicy
@@ -577,16 +586,17 @@ resource.k8s.io/v1beta1.DeviceClaim 1requests[resource.k8s.io/v1beta1.DeviceRequ
 resource.k8s.io/v1beta1.DeviceClaimConfiguration 1requests[s 2:resource.k8s.io/v1beta1.DeviceConfiguration
 resource.k8s.io/v1beta1.DeviceClass 1metadata:meta.k8s.io/v1.ObjectMeta 2spec:resource.k8s.io/v1beta1.DeviceClassSpec
 resource.k8s.io/v1beta1.DeviceClassConfiguration 1:resource.k8s.io/v1beta1.DeviceConfiguration
-resource.k8s.io/v1beta1.DeviceClassSpec 1selectors[resource.k8s.io/v1beta1.DeviceSelector 2config[resource.k8s.io/v1beta1.DeviceClassConfiguration 4extendedResourceName:s!
+resource.k8s.io/v1beta1.DeviceClassSpec 1selectors[resource.k8s.io/v1beta1.DeviceSelector 2config[resource.k8s.io/v1beta1.DeviceClassConfiguration 4extendedResourceName:s! 5extendedResourceRequest:resource.k8s.io/v1beta1.ExtendedResourceRequest
 resource.k8s.io/v1beta1.DeviceConfiguration 1opaque:resource.k8s.io/v1beta1.OpaqueDeviceConfiguration
 resource.k8s.io/v1beta1.DeviceConstraint 1requests[s 2matchAttribute:s! 3distinctAttribute:s!
-resource.k8s.io/v1beta1.DeviceCounterConsumption 1counterSet:s 2counters{resource.k8s.io/v1beta1.Counter 3compatibilityGroups[s
+resource.k8s.io/v1beta1.DeviceCounterConsumption 1counterSet:s 2counters{resource.k8s.io/v1beta1.CounterRequirement 3compatibilityGroups[s
 resource.k8s.io/v1beta1.DeviceDerivedAttribute 1name:s 2expression:s
 resource.k8s.io/v1beta1.DeviceRequest 1name:s 2deviceClassName:s 3selectors[resource.k8s.io/v1beta1.DeviceSelector 4allocationMode:s 5count:i 6adminAccess:o! 7firstAvailable[resource.k8s.io/v1beta1.DeviceSubRequest 8tolerations[resource.k8s.io/v1beta1.DeviceToleration 9capacity:resource.k8s.io/v1beta1.CapacityRequirements 10derivedAttributes[resource.k8s.io/v1beta1.DeviceDerivedAttribute
 resource.k8s.io/v1beta1.DeviceSelector 1cel:resource.k8s.io/v1beta1.CELDeviceSelector
 resource.k8s.io/v1beta1.DeviceSubRequest 1name:s 2deviceClassName:s 3selectors[resource.k8s.io/v1beta1.DeviceSelector 4allocationMode:s 5count:i 7tolerations[resource.k8s.io/v1beta1.DeviceToleration 8capacity:resource.k8s.io/v1beta1.CapacityRequirements 9derivedAttributes[resource.k8s.io/v1beta1.DeviceDerivedAttribute
 resource.k8s.io/v1beta1.DeviceTaint 1key:s 2value:s 3effect:s 4timeAdded:T!
 resource.k8s.io/v1beta1.DeviceToleration 1key:s 2operator:s 3value:s 4effect:s 5tolerationSeconds:i!
+resource.k8s.io/v1beta1.ExtendedResourceRequest 1capacity:resource.k8s.io/v1beta1.CapacityRequirements
 resource.k8s.io/v1beta1.NodeAllocatableMapping 1capacityKey:s! 2capacityMultiplier:Q! 3deviceMultiplier:Q!
 resource.k8s.io/v1beta1.NodeAllocatableOverhead 1perPod:Q! 2perContainer:Q!
 resource.k8s.io/v1beta1.NodeAllocatableResource 3mapping:resource.k8s.io/v1beta1.NodeAllocatableMapping 4overhead:resource.k8s.io/v1beta1.NodeAllocatableOverhead
@@ -602,8 +612,10 @@ resource.k8s.io/v1beta2.CELDeviceSelector 1expression:s
 resource.k8s.io/v1beta2.CapacityRequestPolicy 1default:Q! 3validValues[Q 4validRange:resource.k8s.io/v1beta2.CapacityRequestPolicyRange
 resource.k8s.io/v1beta2.CapacityRequestPolicyRange 1min:Q! 2max:Q! 3step:Q!
 resource.k8s.io/v1beta2.CapacityRequirements 1requests{Q
-resource.k8s.io/v1beta2.Counter 1value:Q
+resource.k8s.io/v1beta2.Counter 1value:Q 2consumptionPolicy:resource.k8s.io/v1beta2.CapacityRequestPolicy
+resource.k8s.io/v1beta2.CounterRequirement 1value:Q! 2valueFrom:resource.k8s.io/v1beta2.CounterValueFrom
 resource.k8s.io/v1beta2.CounterSet 1name:s 2counters{resource.k8s.io/v1beta2.Counter
+resource.k8s.io/v1beta2.CounterValueFrom 1capacityName:s
 resource.k8s.io/v1beta2.Device 1name:s 2attributes{resource.k8s.io/v1beta2.DeviceAttribute 3capacity{resource.k8s.io/v1beta2.DeviceCapacity 4consumesCounters[resource.k8s.io/v1beta2.DeviceCounterConsumption 5nodeName:s! 6nodeSelector:v1.NodeSelector 7allNodes:o! 8taints[resource.k8s.io/v1beta2.DeviceTaint 9bindsToNode:o! 10bindingConditions[s 11bindingFailureConditions[s 12allowMultipleAllocations:o! 14nodeAllocatableResources{resource.k8s.io/v1beta2.NodeAllocatableResource
 resource.k8s.io/v1beta2.DeviceAttribute 2int:i! 3bool:o! 4string:s! 5version:s! 6ints[i 7bools[o 8strings[s 9versions[s
 resource.k8s.io/v1beta2.DeviceCapacity 1value:Q 2requestPolicy:resource.k8s.io/v1beta2.CapacityRequestPolicy
@@ -611,10 +623,10 @@ resource.k8s.io/v1beta2.DeviceClaim 1requests[resource.k8s.io/v1beta2.DeviceRequ
 resource.k8s.io/v1beta2.DeviceClaimConfiguration 1requests[s 2:resource.k8s.io/v1beta2.DeviceConfiguration
 resource.k8s.io/v1beta2.DeviceClass 1metadata:meta.k8s.io/v1.ObjectMeta 2spec:resource.k8s.io/v1beta2.DeviceClassSpec
 resource.k8s.io/v1beta2.DeviceClassConfiguration 1:resource.k8s.io/v1beta2.DeviceConfiguration
-resource.k8s.io/v1beta2.DeviceClassSpec 1selectors[resource.k8s.io/v1beta2.DeviceSelector 2config[resource.k8s.io/v1beta2.DeviceClassConfiguration 4extendedResourceName:s!
+resource.k8s.io/v1beta2.DeviceClassSpec 1selectors[resource.k8s.io/v1beta2.DeviceSelector 2config[resource.k8s.io/v1beta2.DeviceClassConfiguration 4extendedResourceName:s! 5extendedResourceRequest:resource.k8s.io/v1beta2.ExtendedResourceRequest
 resource.k8s.io/v1beta2.DeviceConfiguration 1opaque:resource.k8s.io/v1beta2.OpaqueDeviceConfiguration
 resource.k8s.io/v1beta2.DeviceConstraint 1requests[s 2matchAttribute:s! 3distinctAttribute:s!
-resource.k8s.io/v1beta2.DeviceCounterConsumption 1counterSet:s 2counters{resource.k8s.io/v1beta2.Counter 3compatibilityGroups[s
+resource.k8s.io/v1beta2.DeviceCounterConsumption 1counterSet:s 2counters{resource.k8s.io/v1beta2.CounterRequirement 3compatibilityGroups[s
 resource.k8s.io/v1beta2.DeviceDerivedAttribute 1name:s 2expression:s
 resource.k8s.io/v1beta2.DeviceRequest 1name:s 2exactly:resource.k8s.io/v1beta2.ExactDeviceRequest 3firstAvailable[resource.k8s.io/v1beta2.DeviceSubRequest
 resource.k8s.io/v1beta2.DeviceSelector 1cel:resource.k8s.io/v1beta2.CELDeviceSelector
@@ -622,9 +634,10 @@ resource.k8s.io/v1beta2.DeviceSubRequest 1name:s 2deviceClassName:s 3selectors[r
 resource.k8s.io/v1beta2.DeviceTaint 1key:s 2value:s 3effect:s 4timeAdded:T!
 resource.k8s.io/v1beta2.DeviceTaintRule 1metadata:meta.k8s.io/v1.ObjectMeta 2spec:resource.k8s.io/v1beta2.DeviceTaintRuleSpec 3status:-
 resource.k8s.io/v1beta2.DeviceTaintRuleSpec 1deviceSelector:resource.k8s.io/v1beta2.DeviceTaintSelector 2taint:resource.k8s.io/v1beta2.DeviceTaint
-resource.k8s.io/v1beta2.DeviceTaintSelector 2driver:s! 3pool:s! 4device:s!
+resource.k8s.io/v1beta2.DeviceTaintSelector 2driver:s! 3pool:s! 4device:s! 6all:o!
 resource.k8s.io/v1beta2.DeviceToleration 1key:s 2operator:s 3value:s 4effect:s 5tolerationSeconds:i!
 resource.k8s.io/v1beta2.ExactDeviceRequest 1deviceClassName:s 2selectors[resource.k8s.io/v1beta2.DeviceSelector 3allocationMode:s 4count:i 5adminAccess:o! 6tolerations[resource.k8s.io/v1beta2.DeviceToleration 7capacity:resource.k8s.io/v1beta2.CapacityRequirements 8derivedAttributes[resource.k8s.io/v1beta2.DeviceDerivedAttribute
+resource.k8s.io/v1beta2.ExtendedResourceRequest 1capacity:resource.k8s.io/v1beta2.CapacityRequirements
 resource.k8s.io/v1beta2.NodeAllocatableMapping 1capacityKey:s! 2capacityMultiplier:Q! 3deviceMultiplier:Q!
 resource.k8s.io/v1beta2.NodeAllocatableOverhead 1perPod:Q! 2perContainer:Q!
 resource.k8s.io/v1beta2.NodeAllocatableResource 3mapping:resource.k8s.io/v1beta2.NodeAllocatableMapping 4overhead:resource.k8s.io/v1beta2.NodeAllocatableOverhead
@@ -637,6 +650,15 @@ resource.k8s.io/v1beta2.ResourcePool 1name:s 2generation:i 3resourceSliceCount:i
 resource.k8s.io/v1beta2.ResourceSlice 1metadata:meta.k8s.io/v1.ObjectMeta 2spec:resource.k8s.io/v1beta2.ResourceSliceSpec
 resource.k8s.io/v1beta2.ResourceSliceSpec 1driver:s 2pool:resource.k8s.io/v1beta2.ResourcePool 3nodeName:s! 4nodeSelector:v1.NodeSelector 5allNodes:o! 6devices[resource.k8s.io/v1beta2.Device 7perDeviceNodeSelection:o! 8sharedCounters[resource.k8s.io/v1beta2.CounterSet 9partitionTypeAttribute:s! 10skipNodeOperations[s
 scheduling.k8s.io/v1.PriorityClass 1metadata:meta.k8s.io/v1.ObjectMeta 2value:i 3globalDefault:o 4description:s 5preemptionPolicy:s!
+scheduling.k8s.io/v1.WorkloadPodGroupAllDisruptionMode 
+scheduling.k8s.io/v1.WorkloadPodGroupBasicSchedulingPolicy 
+scheduling.k8s.io/v1.WorkloadPodGroupDisruptionMode 1single:scheduling.k8s.io/v1.WorkloadPodGroupSingleDisruptionMode 2all:scheduling.k8s.io/v1.WorkloadPodGroupAllDisruptionMode
+scheduling.k8s.io/v1.WorkloadPodGroupGangSchedulingPolicy 1minCount:i!
+scheduling.k8s.io/v1.WorkloadPodGroupResourceClaim 1name:s 2resourceClaimName:s! 3resourceClaimTemplateName:s!
+scheduling.k8s.io/v1.WorkloadPodGroupSchedulingConstraints 1topology[scheduling.k8s.io/v1.WorkloadTopologyConstraint
+scheduling.k8s.io/v1.WorkloadPodGroupSchedulingPolicy 1basic:scheduling.k8s.io/v1.WorkloadPodGroupBasicSchedulingPolicy 2gang:scheduling.k8s.io/v1.WorkloadPodGroupGangSchedulingPolicy
+scheduling.k8s.io/v1.WorkloadPodGroupSingleDisruptionMode 
+scheduling.k8s.io/v1.WorkloadTopologyConstraint 1key:s
 scheduling.k8s.io/v1alpha1.PriorityClass 1metadata:meta.k8s.io/v1.ObjectMeta 2value:i 3globalDefault:o 4description:s 5preemptionPolicy:s!
 scheduling.k8s.io/v1alpha3.AllCompositeDisruptionMode 
 scheduling.k8s.io/v1alpha3.AllDisruptionMode 
@@ -678,8 +700,10 @@ scheduling.k8s.io/v1beta1.BasicSchedulingPolicy
 scheduling.k8s.io/v1beta1.CompositeBasicSchedulingPolicy 
 scheduling.k8s.io/v1beta1.CompositeDisruptionMode 1single:scheduling.k8s.io/v1beta1.SingleCompositeDisruptionMode 2all:scheduling.k8s.io/v1beta1.AllCompositeDisruptionMode
 scheduling.k8s.io/v1beta1.CompositeGangSchedulingPolicy 1minGroupCount:i
+scheduling.k8s.io/v1beta1.CompositePodGroup 1metadata:meta.k8s.io/v1.ObjectMeta 2spec:scheduling.k8s.io/v1beta1.CompositePodGroupSpec 3status:-
 scheduling.k8s.io/v1beta1.CompositePodGroupSchedulingConstraints 1topology[scheduling.k8s.io/v1beta1.TopologyConstraint
 scheduling.k8s.io/v1beta1.CompositePodGroupSchedulingPolicy 1basic:scheduling.k8s.io/v1beta1.CompositeBasicSchedulingPolicy 2gang:scheduling.k8s.io/v1beta1.CompositeGangSchedulingPolicy
+scheduling.k8s.io/v1beta1.CompositePodGroupSpec 1parentCompositePodGroupName:s! 2workloadRef:scheduling.k8s.io/v1beta1.WorkloadReference 3schedulingPolicy:scheduling.k8s.io/v1beta1.CompositePodGroupSchedulingPolicy 4schedulingConstraints:scheduling.k8s.io/v1beta1.CompositePodGroupSchedulingConstraints 5disruptionMode:scheduling.k8s.io/v1beta1.CompositeDisruptionMode 6priorityClassName:s 7priority:i! 8preemptionPolicy:s!
 scheduling.k8s.io/v1beta1.CompositePodGroupTemplate 1name:s 2schedulingPolicy:scheduling.k8s.io/v1beta1.CompositePodGroupSchedulingPolicy 3schedulingConstraints:scheduling.k8s.io/v1beta1.CompositePodGroupSchedulingConstraints 4disruptionMode:scheduling.k8s.io/v1beta1.CompositeDisruptionMode 5priorityClassName:s 6priority:i! 7preemptionPolicy:s! 8podGroupTemplates[scheduling.k8s.io/v1beta1.PodGroupTemplate 9compositePodGroupTemplates[scheduling.k8s.io/v1beta1.CompositePodGroupTemplate
 scheduling.k8s.io/v1beta1.DisruptionMode 1single:scheduling.k8s.io/v1beta1.SingleDisruptionMode 2all:scheduling.k8s.io/v1beta1.AllDisruptionMode
 scheduling.k8s.io/v1beta1.GangSchedulingPolicy 1minCount:i
@@ -701,7 +725,8 @@ storage.k8s.io/v1.CSIDriver 1metadata:meta.k8s.io/v1.ObjectMeta 2spec:storage.k8
 storage.k8s.io/v1.CSIDriverSpec 1attachRequired:o! 2podInfoOnMount:o! 3volumeLifecycleModes[s 4storageCapacity:o! 5fsGroupPolicy:s! 6tokenRequests[storage.k8s.io/v1.TokenRequest 7requiresRepublish:o! 8seLinuxMount:o! 9nodeAllocatableUpdatePeriodSeconds:i! 10serviceAccountTokenInSecrets:o! 11preventPodSchedulingIfMissing:o!
 storage.k8s.io/v1.CSINode 1metadata:meta.k8s.io/v1.ObjectMeta 2spec:storage.k8s.io/v1.CSINodeSpec 3status:-
 storage.k8s.io/v1.CSINodeDriver 1name:s 2nodeID:s 3topologyKeys[s 4allocatable:storage.k8s.io/v1.VolumeNodeResources
-storage.k8s.io/v1.CSINodeSpec 1drivers[storage.k8s.io/v1.CSINodeDriver
+storage.k8s.io/v1.CSINodeDriverRegistration 1name:s 2nodeID:s
+storage.k8s.io/v1.CSINodeSpec 1drivers[storage.k8s.io/v1.CSINodeDriver 2driverRegistrations[storage.k8s.io/v1.CSINodeDriverRegistration
 storage.k8s.io/v1.CSIStorageCapacity 1metadata:meta.k8s.io/v1.ObjectMeta 2nodeTopology:meta.k8s.io/v1.LabelSelector 3storageClassName:s 4capacity:Q! 5maximumVolumeSize:Q!
 storage.k8s.io/v1.StorageClass 1metadata:meta.k8s.io/v1.ObjectMeta 2provisioner:s 3parameters{s 4reclaimPolicy:s! 5mountOptions[s 6allowVolumeExpansion:o! 7volumeBindingMode:s! 8allowedTopologies[v1.TopologySelectorTerm
 storage.k8s.io/v1.TokenRequest 1audience:s 2expirationSeconds:i!
@@ -719,7 +744,8 @@ storage.k8s.io/v1beta1.CSIDriver 1metadata:meta.k8s.io/v1.ObjectMeta 2spec:stora
 storage.k8s.io/v1beta1.CSIDriverSpec 1attachRequired:o! 2podInfoOnMount:o! 3volumeLifecycleModes[s 4storageCapacity:o! 5fsGroupPolicy:s! 6tokenRequests[storage.k8s.io/v1beta1.TokenRequest 7requiresRepublish:o! 8seLinuxMount:o! 9nodeAllocatableUpdatePeriodSeconds:i! 10serviceAccountTokenInSecrets:o! 11preventPodSchedulingIfMissing:o!
 storage.k8s.io/v1beta1.CSINode 1metadata:meta.k8s.io/v1.ObjectMeta 2spec:storage.k8s.io/v1beta1.CSINodeSpec 3status:-
 storage.k8s.io/v1beta1.CSINodeDriver 1name:s 2nodeID:s 3topologyKeys[s 4allocatable:storage.k8s.io/v1beta1.VolumeNodeResources
-storage.k8s.io/v1beta1.CSINodeSpec 1drivers[storage.k8s.io/v1beta1.CSINodeDriver
+storage.k8s.io/v1beta1.CSINodeDriverRegistration 1name:s 2nodeID:s
+storage.k8s.io/v1beta1.CSINodeSpec 1drivers[storage.k8s.io/v1beta1.CSINodeDriver 2driverRegistrations[storage.k8s.io/v1beta1.CSINodeDriverRegistration
 storage.k8s.io/v1beta1.CSIStorageCapacity 1metadata:meta.k8s.io/v1.ObjectMeta 2nodeTopology:meta.k8s.io/v1.LabelSelector 3storageClassName:s 4capacity:Q! 5maximumVolumeSize:Q!
 storage.k8s.io/v1beta1.StorageClass 1metadata:meta.k8s.io/v1.ObjectMeta 2provisioner:s 3parameters{s 4reclaimPolicy:s! 5mountOptions[s 6allowVolumeExpansion:o! 7volumeBindingMode:s! 8allowedTopologies[v1.TopologySelectorTerm
 storage.k8s.io/v1beta1.TokenRequest 1audience:s 2expirationSeconds:i!
@@ -747,6 +773,7 @@ v1.CSIVolumeSource 1driver:s 2readOnly:o! 3fsType:s! 4volumeAttributes{s 5nodePu
 v1.Capabilities 1add[s 2drop[s
 v1.CephFSPersistentVolumeSource 1monitors[s 2path:s 3user:s 4secretFile:s 5secretRef:v1.SecretReference 6readOnly:o
 v1.CephFSVolumeSource 1monitors[s 2path:s 3user:s 4secretFile:s 5secretRef:v1.LocalObjectReference 6readOnly:o
+v1.CgroupOptions 1mountMode:s!
 v1.CinderPersistentVolumeSource 1volumeID:s 2fsType:s 3readOnly:o 4secretRef:v1.SecretReference
 v1.CinderVolumeSource 1volumeID:s 2fsType:s 3readOnly:o 4secretRef:v1.LocalObjectReference
 v1.ClaimSource 1resourceClaimName:s! 2resourceClaimTemplateName:s!
@@ -760,7 +787,7 @@ v1.ConfigMapKeySelector 1:v1.LocalObjectReference 2key:s 3optional:o!
 v1.ConfigMapNodeConfigSource 1namespace:s 2name:s 3uid:s 4resourceVersion:s 5kubeletConfigKey:s
 v1.ConfigMapProjection 1:v1.LocalObjectReference 2items[v1.KeyToPath 4optional:o!
 v1.ConfigMapVolumeSource 1:v1.LocalObjectReference 2items[v1.KeyToPath 3defaultMode:i! 4optional:o! 5defaultUser:i!
-v1.Container 1name:s 2image:s 3command[s 4args[s 5workingDir:s 6ports[v1.ContainerPort 7env[v1.EnvVar 8resources:v1.ResourceRequirements 9volumeMounts[v1.VolumeMount 10livenessProbe:v1.Probe 11readinessProbe:v1.Probe 12lifecycle:v1.Lifecycle 13terminationMessagePath:s 14imagePullPolicy:s 15securityContext:v1.SecurityContext 16stdin:o 17stdinOnce:o 18tty:o 19envFrom[v1.EnvFromSource 20terminationMessagePolicy:s 21volumeDevices[v1.VolumeDevice 22startupProbe:v1.Probe 23resizePolicy[v1.ContainerResizePolicy 24restartPolicy:s! 25restartPolicyRules[v1.ContainerRestartRule
+v1.Container 1name:s 2image:s 3command[s 4args[s 5workingDir:s 6ports[v1.ContainerPort 7env[v1.EnvVar 8resources:v1.ResourceRequirements 9volumeMounts[v1.VolumeMount 10livenessProbe:v1.Probe 11readinessProbe:v1.Probe 12lifecycle:v1.Lifecycle 13terminationMessagePath:s 14imagePullPolicy:s 15securityContext:v1.SecurityContext 16stdin:o 17stdinOnce:o 18tty:o 19envFrom[v1.EnvFromSource 20terminationMessagePolicy:s 21volumeDevices[v1.VolumeDevice 22startupProbe:v1.Probe 23resizePolicy[v1.ContainerResizePolicy 24restartPolicy:s! 25restartPolicyRules[v1.ContainerRestartRule 26hostCgroupNamespace:o!
 v1.ContainerPort 1name:s 2hostPort:i 3containerPort:i 4protocol:s 5hostIP:s
 v1.ContainerResizePolicy 1resourceName:s 2restartPolicy:s
 v1.ContainerRestartRule 1action:s 2exitCodes:v1.ContainerRestartRuleOnExitCodes
@@ -777,7 +804,7 @@ v1.EnvFromSource 1prefix:s 2configMapRef:v1.ConfigMapEnvSource 3secretRef:v1.Sec
 v1.EnvVar 1name:s 2value:s 3valueFrom:v1.EnvVarSource
 v1.EnvVarSource 1fieldRef:v1.ObjectFieldSelector 2resourceFieldRef:v1.ResourceFieldSelector 3configMapKeyRef:v1.ConfigMapKeySelector 4secretKeyRef:v1.SecretKeySelector 5fileKeyRef:v1.FileKeySelector
 v1.EphemeralContainer 1:v1.EphemeralContainerCommon 2targetContainerName:s
-v1.EphemeralContainerCommon 1name:s 2image:s 3command[s 4args[s 5workingDir:s 6ports[v1.ContainerPort 7env[v1.EnvVar 8resources:v1.ResourceRequirements 9volumeMounts[v1.VolumeMount 10livenessProbe:v1.Probe 11readinessProbe:v1.Probe 12lifecycle:v1.Lifecycle 13terminationMessagePath:s 14imagePullPolicy:s 15securityContext:v1.SecurityContext 16stdin:o 17stdinOnce:o 18tty:o 19envFrom[v1.EnvFromSource 20terminationMessagePolicy:s 21volumeDevices[v1.VolumeDevice 22startupProbe:v1.Probe 23resizePolicy[v1.ContainerResizePolicy 24restartPolicy:s! 25restartPolicyRules[v1.ContainerRestartRule
+v1.EphemeralContainerCommon 1name:s 2image:s 3command[s 4args[s 5workingDir:s 6ports[v1.ContainerPort 7env[v1.EnvVar 8resources:v1.ResourceRequirements 9volumeMounts[v1.VolumeMount 10livenessProbe:v1.Probe 11readinessProbe:v1.Probe 12lifecycle:v1.Lifecycle 13terminationMessagePath:s 14imagePullPolicy:s 15securityContext:v1.SecurityContext 16stdin:o 17stdinOnce:o 18tty:o 19envFrom[v1.EnvFromSource 20terminationMessagePolicy:s 21volumeDevices[v1.VolumeDevice 22startupProbe:v1.Probe 23resizePolicy[v1.ContainerResizePolicy 24restartPolicy:s! 25restartPolicyRules[v1.ContainerRestartRule 26hostCgroupNamespace:o!
 v1.EphemeralContainers 1metadata:meta.k8s.io/v1.ObjectMeta 2ephemeralContainers[v1.EphemeralContainer
 v1.EphemeralVolumeSource 1volumeClaimTemplate:v1.PersistentVolumeClaimTemplate 2readOnly:o
 v1.Event 1metadata:meta.k8s.io/v1.ObjectMeta 2involvedObject:v1.ObjectReference 3reason:s 4message:s 5source:v1.EventSource 6firstTimestamp:T 7lastTimestamp:T 8count:i 9type:s 10eventTime:M 11series:v1.EventSeries 12action:s 13related:v1.ObjectReference 14reportingComponent:s 15reportingInstance:s
@@ -845,7 +872,7 @@ v1.PodResourceClaim 1name:s 2source:v1.ClaimSource 3resourceClaimName:s! 4resour
 v1.PodSchedulingGate 1name:s
 v1.PodSchedulingGroup 1podGroupName:s!
 v1.PodSecurityContext 1seLinuxOptions:v1.SELinuxOptions 2runAsUser:i! 3runAsNonRoot:o! 4supplementalGroups[i 5fsGroup:i! 6runAsGroup:i! 7sysctls[v1.Sysctl 8windowsOptions:v1.WindowsSecurityContextOptions 9fsGroupChangePolicy:s! 10seccompProfile:v1.SeccompProfile 11appArmorProfile:v1.AppArmorProfile 12supplementalGroupsPolicy:s! 13seLinuxChangePolicy:s!
-v1.PodSpec 1volumes[v1.Volume 2containers[v1.Container 3restartPolicy:s 4terminationGracePeriodSeconds:i! 5activeDeadlineSeconds:i! 6dnsPolicy:s 7nodeSelector{s 8serviceAccountName:s 9serviceAccount:s 10nodeName:s 11hostNetwork:o 12hostPID:o 13hostIPC:o 14securityContext:v1.PodSecurityContext 15imagePullSecrets[v1.LocalObjectReference 16hostname:s 17subdomain:s 18affinity:v1.Affinity 19schedulerName:s 20initContainers[v1.Container 21automountServiceAccountToken:o! 22tolerations[v1.Toleration 23hostAliases[v1.HostAlias 24priorityClassName:s 25priority:i! 26dnsConfig:v1.PodDNSConfig 27shareProcessNamespace:o! 28readinessGates[v1.PodReadinessGate 29runtimeClassName:s! 30enableServiceLinks:o! 31preemptionPolicy:s! 32overhead{Q 33topologySpreadConstraints[v1.TopologySpreadConstraint 34ephemeralContainers[v1.EphemeralContainer 35setHostnameAsFQDN:o! 36os:v1.PodOS 37hostUsers:o! 38schedulingGates[v1.PodSchedulingGate 39resourceClaims[v1.PodResourceClaim 40resources:v1.ResourceRequirements 41hostnameOverride:s! 43schedulingGroup:v1.PodSchedulingGroup 44evictionResponders[v1.EvictionResponder
+v1.PodSpec 1volumes[v1.Volume 2containers[v1.Container 3restartPolicy:s 4terminationGracePeriodSeconds:i! 5activeDeadlineSeconds:i! 6dnsPolicy:s 7nodeSelector{s 8serviceAccountName:s 9serviceAccount:s 10nodeName:s 11hostNetwork:o 12hostPID:o 13hostIPC:o 14securityContext:v1.PodSecurityContext 15imagePullSecrets[v1.LocalObjectReference 16hostname:s 17subdomain:s 18affinity:v1.Affinity 19schedulerName:s 20initContainers[v1.Container 21automountServiceAccountToken:o! 22tolerations[v1.Toleration 23hostAliases[v1.HostAlias 24priorityClassName:s 25priority:i! 26dnsConfig:v1.PodDNSConfig 27shareProcessNamespace:o! 28readinessGates[v1.PodReadinessGate 29runtimeClassName:s! 30enableServiceLinks:o! 31preemptionPolicy:s! 32overhead{Q 33topologySpreadConstraints[v1.TopologySpreadConstraint 34ephemeralContainers[v1.EphemeralContainer 35setHostnameAsFQDN:o! 36os:v1.PodOS 37hostUsers:o! 38schedulingGates[v1.PodSchedulingGate 39resourceClaims[v1.PodResourceClaim 40resources:v1.ResourceRequirements 41hostnameOverride:s! 43schedulingGroup:v1.PodSchedulingGroup 44evictionResponders[v1.EvictionResponder 45podNetwork:s!
 v1.PodStatusResult 1metadata:meta.k8s.io/v1.ObjectMeta 2status:-
 v1.PodTemplate 1metadata:meta.k8s.io/v1.ObjectMeta 2template:v1.PodTemplateSpec
 v1.PodTemplateSpec 1metadata:meta.k8s.io/v1.ObjectMeta 2spec:v1.PodSpec
@@ -870,14 +897,16 @@ v1.ScaleIOPersistentVolumeSource 1gateway:s 2system:s 3secretRef:v1.SecretRefere
 v1.ScaleIOVolumeSource 1gateway:s 2system:s 3secretRef:v1.LocalObjectReference 4sslEnabled:o 5protectionDomain:s 6storagePool:s 7storageMode:s 8volumeName:s 9fsType:s 10readOnly:o
 v1.ScopeSelector 1matchExpressions[v1.ScopedResourceSelectorRequirement
 v1.ScopedResourceSelectorRequirement 1scopeName:s 2operator:s 3values[s
-v1.SeccompProfile 1type:s 2localhostProfile:s!
+v1.SeccompProfile 1type:s 2localhostProfile:s! 3oci:v1.SecurityProfileOCI
 v1.Secret 1metadata:meta.k8s.io/v1.ObjectMeta 2data{b 3type:s 4stringData{s 5immutable:o!
 v1.SecretEnvSource 1:v1.LocalObjectReference 2optional:o!
 v1.SecretKeySelector 1:v1.LocalObjectReference 2key:s 3optional:o!
 v1.SecretProjection 1:v1.LocalObjectReference 2items[v1.KeyToPath 4optional:o!
 v1.SecretReference 1name:s 2namespace:s
 v1.SecretVolumeSource 1secretName:s 2items[v1.KeyToPath 3defaultMode:i! 4optional:o! 5defaultUser:i!
-v1.SecurityContext 1capabilities:v1.Capabilities 2privileged:o! 3seLinuxOptions:v1.SELinuxOptions 4runAsUser:i! 5runAsNonRoot:o! 6readOnlyRootFilesystem:o! 7allowPrivilegeEscalation:o! 8runAsGroup:i! 9procMount:s! 10windowsOptions:v1.WindowsSecurityContextOptions 11seccompProfile:v1.SeccompProfile 12appArmorProfile:v1.AppArmorProfile
+v1.SecurityContext 1capabilities:v1.Capabilities 2privileged:o! 3seLinuxOptions:v1.SELinuxOptions 4runAsUser:i! 5runAsNonRoot:o! 6readOnlyRootFilesystem:o! 7allowPrivilegeEscalation:o! 8runAsGroup:i! 9procMount:s! 10windowsOptions:v1.WindowsSecurityContextOptions 11seccompProfile:v1.SeccompProfile 12appArmorProfile:v1.AppArmorProfile 13cgroupOptions:v1.CgroupOptions
+v1.SecurityProfileOCI 1ref:s 2baseProfile:v1.SecurityProfileOCIBase
+v1.SecurityProfileOCIBase 1type:s 2localhostProfile:s!
 v1.Service 1metadata:meta.k8s.io/v1.ObjectMeta 2spec:v1.ServiceSpec 3status:-
 v1.ServiceAccount 1metadata:meta.k8s.io/v1.ObjectMeta 2secrets[v1.ObjectReference 3imagePullSecrets[v1.LocalObjectReference 4automountServiceAccountToken:o!
 v1.ServiceAccountTokenProjection 1audience:s 2expirationSeconds:i! 3path:s 4user:i!

@@ -222,5 +222,16 @@ TEST_CASE("TheCheckAndTheRepairAgreeOnDamageThatEtcdDoesNotNotice") {
   CHECK(recovery.loss.keys.names.size() == uncertain);
 }
 
+TEST_CASE("ARecordThatARestoreHasDetachedFromItsLeaseIsNoConflict") {
+  const auto history = [](std::uint64_t lease) {
+    return WithLetters("abcdefghij", "old ",
+                       testing::History().Put("x", "1", lease).Put("y", "2", lease));
+  };
+  const FourInALeaf backup(history(7), 0);
+  const auto [values, recovery] = RepairWith(FourInALeaf(history(0), 0).Lose(1), &backup);
+  CHECK(values == CurrentValuesOf(history(0)));
+  CHECK(recovery.supplement->conflicts == 0);
+}
+
 }  // namespace
 }  // namespace rescue::etcd

@@ -55,6 +55,8 @@ TEST_CASE("ABackupNamedByItsDayWasNotMadeAtMidnight") {
   CHECK(BackupTime(kDay, kDay + 23 * kHour, kMorning) == kDay + 23 * kHour);
   // A name in local time, eight hours behind UTC.
   CHECK(BackupTime(kDay + 2 * kHour, kDay + 10 * kHour, kMorning) == kDay + 10 * kHour);
+  // A date in the future does not make an old backup new.
+  CHECK(BackupTime(kDay + 2400 * kHour, kDay, kMorning) == kDay);
   // A copy does not make an old backup new.
   CHECK(BackupTime(kDay, kDay + 200 * kHour, kDay + 201 * kHour) == kDay + 24 * kHour);
   CHECK(BackupTime(kDay + kHour, kMorning, kMorning) == kDay + kHour);

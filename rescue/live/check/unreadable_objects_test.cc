@@ -32,7 +32,9 @@ TEST_CASE("OnlyTheCurrentValuesOfKubernetesCanBeUnreadable") {
   for (const char name : std::string("bcde"))
     history.Put(fmt::format("/registry/pods/{}", name), kWholeObject);
   CHECK(ListUnreadable(history) == "/registry/pods/a=;");
-  CHECK(ListUnreadable(history.Delete("/registry/pods/a").Put("/registry/pods/b", "text")) ==
+  // Only a value that begins with "k8s" shows that this JSON is Kubernetes'.
+  CHECK(ListUnreadable(history.Delete("/registry/pods/a").Put("/registry/pods/b", "text")).empty());
+  CHECK(ListUnreadable(history.Put("/registry/secrets/a", "k8s:enc:kms:v2:x:")) ==
         "/registry/pods/b=;");
   CHECK(ListUnreadable(history.Put("/registry/pods/b", kWholeObject)).empty());
   CHECK(ListUnreadable(history.Put("/app/masterleases/a", kWholeObject)) == "/app/a=;");
@@ -54,6 +56,28 @@ TEST_CASE("AnEncryptionKeyIsMissingOnlyIfTheConfigurationIsKnown") {
   REQUIRE(keys.Add(AsBytes(
       "resources: [{providers: [{aescbc: {keys: [{name: 'key-10:20:30Z', secret: AAAA}]}}]}]")));
   CHECK(ListUnreadable(history, keys) == first);
+}
+
+TEST_CASE("AnUnknownEncodingIsToldFromADamagedOne") {
+  using enum kubernetes::Readability::State;
+  using namespace std::string_view_literals;
+  const auto judge = [](std::string_view value) {
+    return kubernetes::StorageKeys().Judge("/registry/pods/a", AsBytes(value)).state;
+  };
+  CHECK(judge("\0k8s\1 compressed"sv) == kUnknown);
+  CHECK(judge("\x28\xb5\x2f\xfd more") == kOtherEncoding);
+  CHECK(judge("k9s\0\x0a\x09"sv) == kNoObject);
+  CHECK(judge("k8s:dnc:aescbc:v1:a:\xff") == kNoObject);
+  CHECK(judge("\0\0\0\0\0\xff"sv) == kNoObject);
+}
+
+TEST_CASE("AnotherFileIsNoEncryptionConfiguration") {
+  for (const std::string_view text :
+       {"", "text", "kind: Pod", "resources: [a.yaml]", "resources: []"}) {
+    CAPTURE(text);
+    CHECK_FALSE(kubernetes::StorageKeys().Add(AsBytes(text)));
+  }
+  CHECK(kubernetes::StorageKeys().Add(AsBytes("resources: [{providers: [{identity: {}}]}]")));
 }
 
 }  // namespace

@@ -1,8 +1,6 @@
 #include "rescue/live/local/local_etcd.h"
 
 #include <fcntl.h>
-#include <linux/filter.h>
-#include <linux/seccomp.h>
 #include <sys/file.h>
 #include <sys/inotify.h>
 #include <sys/prctl.h>
@@ -22,6 +20,7 @@
 #include "rescue/repair/datadir/changing_files.h"
 #include "rescue/repair/session/pipeline.h"
 #include "tests/support/fixtures.h"
+#include "tests/support/refused_call.h"
 
 namespace rescue::live {
 namespace {
@@ -136,18 +135,8 @@ TEST_CASE("ASignalThatCannotBeSentIsReported") {
   const Sleeper etcd("ETCD_DATA_DIR=" + unpacked.data());
   LocalEtcd local(target);
   Status stopped;
-  // A seccomp filter applies to one thread, and ends with it.
-  std::thread([&] {
-    std::array<sock_filter, 4> rules = {
-        {BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, nr)),
-         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_kill, 0, 1),
-         BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EPERM),
-         BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)}};
-    const sock_fprog filter{rules.size(), rules.data()};
-    if (::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) return;
-    if (::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter) != 0) return;
-    stopped = local.Stop(LocalEtcd::Scope::kAll);
-  }).join();
+  REQUIRE(rescue::testing::WithRefusedCall(SYS_kill, EPERM,
+                                           [&] { stopped = local.Stop(LocalEtcd::Scope::kAll); }));
   REQUIRE_FALSE(stopped);
   CHECK(stopped.error().code == "permission");
   CHECK(etcd.IsAlive());

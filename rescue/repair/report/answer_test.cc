@@ -154,12 +154,15 @@ TEST_CASE("ANewMachineGetsTheStepsOfTheNodeThatTheBackupComesFrom") {
     outcome.backup.emplace();
     outcome.new_machine = true;
     outcome.host = node::testing::UsualNode(kind);
+    outcome.may_lack_certificates = node::BootstrapsFromData(*outcome.host.kind);
     if (origin != nullptr) outcome.origin = &node::KindOf(origin);
     return TextOf(NextSteps(outcome).front());
   };
   CHECK(first_step("kubeadm", "kubeadm").starts_with("make this machine a node"));
-  CHECK(first_step("k3s", "k3s").starts_with("start K3s with the old cluster's token"));
-  CHECK(first_step("rke2", nullptr).starts_with("start RKE2 with the old cluster's token"));
+  CHECK(first_step("k3s", "k3s")
+            .contains("k3s server --cluster-reset --cluster-reset-restore-path=/"));
+  CHECK(first_step("rke2", nullptr)
+            .contains("rke2 server --cluster-reset --cluster-reset-restore-path=/"));
   CHECK(first_step("kubeadm", "rke2") ==
         "the backup comes from rke2, which keeps its data in /var/lib/rancher/rke2/server/db/etcd: "
         "install that distribution, and restore to that directory");

@@ -244,7 +244,7 @@ std::vector<Steps> NextSteps(const Outcome& outcome) {
     say(keep_off + ": stop those VMs now, or the next step will unlock them too");
   }
   const std::size_t start_step = steps.size();
-  if (outcome.is_new_to_node && node::BootstrapsFromData(*host.kind)) {
+  if (outcome.may_lack_certificates) {
     if (is_elsewhere) say("start the node with the rescued disk, and install etcd-rescue on it");
     if (is_elsewhere || plan.cluster.former_id != 0) add(procedures::StopStep(host));
     add(FirstStart(outcome));

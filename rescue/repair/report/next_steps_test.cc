@@ -83,5 +83,20 @@ TEST_CASE("CommandsOnAConstellationNodeComeWithAWayToLogIn") {
   CHECK(step.find("emergency SSH") < step.find("on cp-1: etcdctl"));
 }
 
+TEST_CASE("AfterABumpOnlyClientsOtherThanKubernetesAreRestarted") {
+  const auto restarts = [](std::string_view kind, Fact has_kubernetes_keys, bool is_bumped = true) {
+    Outcome outcome = RescuedDisk(node::KindOf(kind));
+    outcome.plan->database.lists_again = is_bumped;
+    outcome.has_kubernetes_keys = has_kubernetes_keys;
+    return TextOf(NextSteps(outcome).back()).starts_with("restart the clients");
+  };
+  CHECK(restarts("debian", Fact::No()));
+  CHECK(restarts("debian", Fact::Unknown()));
+  CHECK(restarts("kubeadm", Fact::No()));
+  CHECK_FALSE(restarts("debian", Fact::Yes()));
+  CHECK_FALSE(restarts("kubeadm", Fact::Unknown()));
+  CHECK_FALSE(restarts("debian", Fact::No(), /*is_bumped=*/false));
+}
+
 }  // namespace
 }  // namespace rescue::report

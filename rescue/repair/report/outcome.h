@@ -120,7 +120,7 @@ struct Planned : Inspected {
   // Of a restore: the time and revision of the backup, and the recommended options that were added.
   std::optional<backup::Moment> backup;
   std::string added;
-  bool is_new_to_node = false;  // Nothing shows that the backup's cluster has run on this node.
+  bool may_lack_certificates = false;  // of the backup's K3s or RKE2 cluster
 };
 
 struct Rehearsed : Planned {

@@ -63,6 +63,21 @@ Status CheckMemory(const backup::Source& source) {
               "use a machine with more memory");
 }
 
+// K3s and RKE2 have the backup's certificates only if its cluster has run here, and has not rotated them.
+bool MayLackCertificates(const node::NodeKind& kind, const etcd::Findings* old,
+                         const backup::RestorePlan& restore) {
+  if (!node::BootstrapsFromData(kind) || restore.carries_log) return false;
+  // A restored database is at entry 1 until etcd has run.
+  if (old == nullptr || old->ConsistentIndex() <= 1 || !restore.parting) return true;
+  const auto& lost = restore.parting->first.keys;
+  const auto is_bootstrap = [&](const etcd::LostKey& key) {
+    return key.name.starts_with(kind.keys_read_first);
+  };
+  return !restore.parting->has_common_past || !lost ||
+         std::ranges::any_of(lost->changed.names, is_bootstrap) ||
+         std::ranges::any_of(lost->missing.names, is_bootstrap);
+}
+
 class FromElsewhere final : public Change {
  public:
   Result<std::string> Inspect(const Context& context, const Place& place,
@@ -315,10 +330,7 @@ Result<std::string> FromElsewhere::Plan(const Context& context, Place& place, Pl
   }
   result.backup = source_.moment;
   result.added = restore_.added;
-  // The WAL of a restored member ends at entry 1 until etcd has run.
-  result.is_new_to_node =
-      !restore_.carries_log && !(old != nullptr && old->LastIndex() > 1 && restore_.parting &&
-                                 restore_.parting->has_common_past);
+  result.may_lack_certificates = MayLackCertificates(*target.places.host.kind, old, restore_);
   if (old != nullptr && result.ways_out.empty() &&
       (context.request.command == Command::kPlan || !restore_.plan.facts.loss.none())) {
     ASSIGN_OR_RETURN(result.ways_out, FindWaysBeside(target, *old, source_, restore_));

@@ -5,6 +5,7 @@ filter kills the process with SIGSYS at any other. Before you add one, check in 
 Linux 3.10 has it, or add it to OPTIONAL and make the program work without it.
 
 ERRNO is the answer to a newer call: ENOSYS from an old kernel, or EPERM from an old seccomp profile.
+With `--without CALL` in its place, only that call is missing.
 """
 
 import ctypes
@@ -82,6 +83,12 @@ def reject_rename_flags():
     _install(ALLOW, [(FAIL_WITH | errno.EINVAL, "renameat2")])
 
 
+def run_without(call, *command):
+    """Replaces this process with a command whose kernel lacks only this call."""
+    _install(ALLOW, [(FAIL_WITH | errno.ENOSYS, call)])
+    os.execvp(command[0], command)
+
+
 def _restrict(answer):
     rules = [(ALLOW, call) for call in ALLOWED]
     rules += [(ALLOW, call, argument, ALL_BITS & ~flags, 0) for call, (argument, flags) in ALLOWED_FLAGS.items()]
@@ -94,5 +101,7 @@ def _restrict(answer):
 
 
 if __name__ == "__main__":
+    if sys.argv[1] == "--without":
+        run_without(*sys.argv[2:])
     _restrict(getattr(errno, sys.argv[1]))
     os.execvp(sys.argv[2], sys.argv[2:])

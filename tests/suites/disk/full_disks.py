@@ -1,8 +1,10 @@
-"""Full file systems with a reserve for root, or that free blocks in the background."""
+"""Full file systems with a reserve for root, or that free blocks in the background; an old kernel."""
 
 import functools
+import shlex
 
 from bench import check
+from etcdlab import old_linux
 
 FILL = """
 {mkfs} /dev/ubda && mount /dev/ubda /run/mnt && cd /run/mnt && mkdir -p var/lib var/log || exit
@@ -13,6 +15,7 @@ for size in 64M 4M 256K 16K; do
   while fallocate -l $size var/lib/image-$((++number)); do true; done
 done
 cd / && umount /run/mnt
+{more}
 rescue apply apply --disk /dev/ubda --yes --remove-disposable --json
 mount /dev/ubda /run/mnt
 step allocate setpriv --reuid={owner} --regid=1 --clear-groups fallocate -l 64000000 /run/mnt/var/lib/etcd/next-segment
@@ -46,8 +49,11 @@ def foreign_reserve(bench):
     return "root counts another user's reserve only with CAP_SYS_RESOURCE"
 
 
-def deletes_only(bench, mkfs, owner, expected):
-    steps = run_on_empty_disk(bench, FILL.format(mkfs=mkfs, owner=owner))
+def deletes_only(bench, mkfs, owner, expected, more=""):
+    steps = run_on_empty_disk(bench, FILL.format(mkfs=mkfs, owner=owner, more=more))
+    if more:
+        plan = steps["plan"].expect(0).out
+        check("a kubelet would evict pods" in " ".join(plan.split()), plan)
     disk = steps["apply"].expect(0).json()["disk"]
     deleted = [file["path"] for file in disk["preparation"]["deleted"]]
     check(deleted == ["/var/log/" + expected], f"deleted: {deleted}")
@@ -56,10 +62,22 @@ def deletes_only(bench, mkfs, owner, expected):
     return "etcd's user has room without " + expected
 
 
+def without_openat2(bench):
+    steps = run_on_empty_disk(bench, f"""
+{EXT4} /dev/ubda || exit
+step plan {shlex.join(old_linux.launcher("--without"))} openat2 "$PROGRAM" plan --disk /dev/ubda --json
+""")
+    error = steps["plan"].json()["error"]
+    check(error["code"] == "kernel-feature-missing", str(error))
+    return "a disk is not mounted if its links could lead out of it"
+
+
 EXT4 = "mkfs.ext4 -q -m 10 -E lazy_journal_init"
 CASES = {
     "reserve-for-root": functools.partial(deletes_only, mkfs=EXT4, owner=0, expected="syslog.80"),
     "reserve-not-for-etcd": functools.partial(deletes_only, mkfs=EXT4, owner=998, expected="syslog.200"),
     "reserve-of-another-user": foreign_reserve,
-    "full-xfs": functools.partial(deletes_only, mkfs="mkfs.xfs -q", owner=0, expected="syslog.80"),
+    "full-xfs": functools.partial(deletes_only, mkfs="mkfs.xfs -q", owner=0, expected="syslog.80",
+                                  more="rescue plan plan --disk /dev/ubda --remove-disposable"),
+    "without-openat2": without_openat2,
 }

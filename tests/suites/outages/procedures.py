@@ -6,6 +6,7 @@ from etcdlab.platforms.membership import MemberApi
 
 SET_SERVER = re.compile(
     r"in (\S+), set `token` to the token printed above and `server` to (\S+)")
+SET_OLD_TOKEN = re.compile(r"in (\S+): set `token` to the content of \S+ on the old server, and remove `server`")
 SAVE_TOKEN = re.compile(r"save the printed token in a file named (\w+)")
 PREVIOUS_FLAGS = re.compile(r", with its previous flags \(.*?\)")
 IF_STILL_LISTED = re.compile(
@@ -50,6 +51,9 @@ class Procedures:
         consoles = self._consoles
         if found := SET_SERVER.match(text):
             self._set_server(machine, found[1], found[2])
+        elif found := SET_OLD_TOKEN.search(text):
+            consoles.by_hand(machine, found[1] + " no longer names a server")
+            machine.write(found[1], re.sub(r"(?m)^server:.*\n", "", machine.path(found[1]).read_text()))
         elif found := SAVE_TOKEN.match(text):
             consoles.by_hand(machine, "the token is saved")
             machine.write("/root/" + found[1], consoles.last_output)

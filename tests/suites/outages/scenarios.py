@@ -98,6 +98,9 @@ SCENARIOS = {
     "k3s-without-wal": Scenario(
         "etcd bootstraps a new WAL for a member at localhost, beside the old database.",
         "k3s 3.5 3 aged wal-missing:m1+gone:m3"),
+    "k3s-restored-on-an-empty-server": Scenario(
+        "Only K3s' own restore brings the cluster's certificates back.",
+        "k3s 3.6 1 aged quiet backup wiped:m1"),
     "talos-emptied-without-quorum": Scenario(
         "The emptied node does not know its own name, and joins by itself after the recovery.",
         "talos 3.6 3 aged page:m3 emptied:m1 visit:m2"),

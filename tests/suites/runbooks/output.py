@@ -11,7 +11,6 @@ PROGRESS = re.compile(r"[a-z]+ +(\d+ s|\S+: [\d.]+ \w+ of [\d.]+ \w+.*)|  \S.*")
 
 VARIABLE = {
     "TIME": r"(\d{4}-\d\d-\d\d |\d+ [A-Z][a-z]+ )?\d\d:\d\d(:\d\d)?",
-    "AGE": r"taken just now|\d+ minutes old",
     "SIZE": r"[\d.]+ (bytes|[KM]iB)",
     "REVISION": r"\b\d{10,}\b",  # after a bump, which is derived from the clock
     "POSITION": r"(?<=index )\d+|(?<=revision )\d+",  # aging repeats the requests that time out

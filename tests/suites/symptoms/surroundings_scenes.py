@@ -7,9 +7,10 @@ import os
 import shutil
 import socket
 import subprocess
+import time
 
-from etcdlab import check, dns, namespaces, versions
-from lab import write_file
+from etcdlab import check, dns, folder, namespaces, versions
+from lab import UNIT, write_file
 from node_scenes import zero_leaf
 from place_scenes import diagnosis_of
 from scene import scene
@@ -82,16 +83,73 @@ def short_member_names(lab):
     check(done.status == 0, "lost members without names stop a script: " + done.describe())
 
 
+def move_to_empty_dir(member):
+    volume = POD + "/volumes/kubernetes.io~empty-dir/etcd"
+    write_file(POD_LOG, "")
+    os.makedirs(volume)
+    member.data = shutil.move(member.data, volume + "/data")
+    shutil.rmtree("/etc/systemd")
+    return volume
+
+
+@scene(only=is_usual)
+def own_writes_in_an_empty_dir(lab):
+    own, = lab.start(1)
+    other = lab.member_class(lab, 2)
+    other.flags["initial-cluster"] = "m2=" + other.peer_url
+    other.restart()
+    own.stop()
+    move_to_empty_dir(own)
+    own.launch([lab.binary, *own.arguments()])
+    own.wait_ready()
+    done = lab.rescue.run("rejoin", own.data, "--endpoints", other.url, "--accept-loss", "--timeout=5", "--yes", "--json")
+    check(done.json()["error"]["code"] == "ephemeral-data" and own.runs(), done.describe())
+
+
+@scene(only=is_usual)
+def empty_dir_from_inside_its_pod(lab):
+    own, = lab.start(1)
+    own.stop()
+    subprocess.run(["mount", "--bind", move_to_empty_dir(own), "/mnt"], check=True)
+    steps = diagnosis_of(lab, "/mnt/data")["diagnosis"]["steps"]
+    check(steps[0].get("command", "").startswith("kubectl cp "), str(steps))
+
+
+@scene(only=is_usual)
+def no_move_over_another_clusters_data(lab):
+    own, = lab.start(1)
+    other = lab.member_class(lab, 2)
+    other.flags["initial-cluster"] = "m2=" + other.peer_url
+    other.restart()
+    lab.write("other", 3, other)
+    for member in (own, other):
+        member.stop()
+    for member in (own, other):
+        copy = f"{own.data}-{member.name}"
+        folder.copy_folder(member.data, copy)
+        error = lab.rescue.run("apply", copy, "--yes", "--json").json()["error"]
+        check(error["code"] == "other-directory" and ("mv -T" in error["hint"]) == (member is own), str(error))
+
+
+@scene(only=is_usual)
+def ignored_line_that_names_the_data(lab):
+    """The line is harmless only if etcd has used this data long after the line was written."""
+    own, = lab.start(1)
+    own.stop()
+    with open(UNIT, "a", encoding="utf-8") as unit:
+        unit.write("  --data-dir=/var/lib/elsewhere\n")
+    for hours, cause in ((0.5, "configuration-invalid"), (2, "stopped")):
+        os.utime(UNIT, (time.time() - 3600 * hours,) * 2)
+        diagnosis = diagnosis_of(lab, own.data)["diagnosis"]
+        check(diagnosis["cause"] == cause, f"after {hours} hours: {diagnosis['causes']}")
+
+
 @scene(only=is_usual)
 def data_in_an_empty_dir(lab):
     own, *others = lab.start(3)
     for member in (*others, own):
         member.kill()
-    volume = POD + "/volumes/kubernetes.io~empty-dir/etcd"
-    write_file(POD_LOG, "")
-    os.makedirs(volume)
-    own.data = shutil.move(own.data, volume + "/data")
-    shutil.rmtree("/etc/systemd")
+    volume = move_to_empty_dir(own)
     own.launch([lab.binary, *own.arguments()])
 
     def check_refuses():

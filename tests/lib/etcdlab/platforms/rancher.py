@@ -2,6 +2,7 @@
 
 import re
 import secrets
+import subprocess
 import time
 
 from .. import versions
@@ -162,6 +163,22 @@ class Server(Platform):
         line = logs.journal(self.machine.name, self.product, logs.logrus(level, message))
         self._append(line, self._journal)
 
+    def _reset(self, words):
+        """`server --cluster-reset` restores a snapshot with etcd's own code, under a new name."""
+        plain, options = split_options(words)
+        if plain != ["server"] or not {"--cluster-reset", "--cluster-reset-restore-path"} <= options.keys():
+            raise NotSimulated
+        if self.etcd or self._configured("server"):
+            raise Failure("cannot perform cluster-reset while etcd runs, or while server URL is set")
+        data, url = self.machine.data, self.machine.peer_url
+        data.rename(f"{data}-old-{time.time_ns()}")
+        self._draw_name()
+        subprocess.run([versions.program(self.rack.version, "etcdutl"), "snapshot", "restore",
+                        self.machine.path(options["--cluster-reset-restore-path"]), f"--data-dir={data}",
+                        f"--name={self.member_name}", f"--initial-cluster={self.member_name}={url}",
+                        f"--initial-advertise-peer-urls={url}"], check=True)
+        (data / "name").write_text(self.member_name)
+
     # kubectl
 
     def _kubectl(self, words):
@@ -195,9 +212,7 @@ class K3s(Server):
         return {"k3s": self._k3s, "systemctl": self._systemctl}
 
     def _k3s(self, words):
-        if words[:1] != ["kubectl"]:
-            raise NotSimulated
-        return self._kubectl(words[1:])
+        return self._kubectl(words[1:]) if words[:1] == ["kubectl"] else self._reset(words)
 
     def _for_existing_member(self, settings):
         return without(settings, INITIAL_FLAGS)
@@ -240,7 +255,7 @@ class Rke2(Server):
         self._pod_settings = None  # kubelet restarts the pod with these, without RKE2's checks.
 
     def _commands(self):
-        return {"systemctl": self._systemctl, "rke2-killall.sh": lambda _: self.stop(),
+        return {"systemctl": self._systemctl, "rke2-killall.sh": lambda _: self.stop(), "rke2": self._reset,
                 self.home + "/bin/kubectl": self._kubectl, self.home + "/bin/crictl": self._crictl}
 
     def stop_command(self):
