@@ -42,7 +42,7 @@ Steps OwnRestore(const char* command) {
               "that no agent trusts"),
       At("in {usual_settings}", Sentence("set `token` to the content of {usual_home}/server/token "
                                          "on the old server, and remove `server`")),
-      Here(command), Here("systemctl start {usual_unit}")};
+      Here(command)};
 }
 
 void Inherit(const KindLayout& family, KindLayout& row) {

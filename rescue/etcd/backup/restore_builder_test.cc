@@ -420,7 +420,7 @@ TEST_CASE("The plan and the restore both warn of Secrets that are encrypted at r
   };
   const auto files = RealFileSystem::OpenRoot(store.path().string()).value();
   const Source source = OpenSource(*files, "", "the backup", {}).value();
-  CHECK(warns(Verify(source, {}).value().notes) == is_encrypted);
+  CHECK(Verify(source, {}).value().base.encryption == (is_encrypted ? "aescbc" : ""));
   for (const bool compacts : {false, true}) {
     const Directory directory;
     Wanted wanted;

@@ -320,7 +320,8 @@ Result<Store> OnlyStore(Catalogue catalogue) {
     prefixes.push_back(store.prefix.empty() ? "the directory itself" : Printable(store.prefix));
   }
   return Fail(ErrorKind::kUsage, "several-stores",
-              fmt::format("found backups in {} directories: {}", prefixes.size(),
+              fmt::format("found backups in {}: {}",
+                          Plural(prefixes.size(), "# directory", "# directories"),
                           fmt::join(prefixes, ", ")),
               "specify one of these directories, or a snapshot in it");
 }

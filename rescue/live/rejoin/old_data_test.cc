@@ -43,6 +43,7 @@ TEST_CASE("TheOldDataIsReadWholeAtEveryStageOfItsMove") {
   CHECK(run.NextRun() == "before-rejoin-1");
   CHECK(run.files.TakeBack() == false);
 
+  REQUIRE(run.target.data->Remove("member/snap"));
   REQUIRE(run.target.data->Rename("before-rejoin-1/member/snap", "member/snap"));
   CHECK(run.Position() == run.original);
   CHECK(run.NextRun() == "before-rejoin-1");
@@ -57,6 +58,7 @@ TEST_CASE("ALeftoverMarkerDoesNotLeadToTheFilesOfItsRun") {
   }
   SECTION("other data was put beside the guard") { run.CopyBack(); }
   SECTION("the guard was removed in the middle of the move") {
+    REQUIRE(run.target.data->Remove("member/snap"));
     REQUIRE(run.target.data->Rename("before-rejoin-1/member/snap", "member/snap"));
     REQUIRE(run.target.data->Remove(datadir::kRejoinGuard));
   }

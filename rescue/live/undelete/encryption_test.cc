@@ -54,7 +54,8 @@ TEST_CASE("AChangedValueAWrongKeyAndAnotherObjectsValueAreRefused") {
   for (const std::string_view text : {kAescbc, kAesgcm, kSecretbox}) {
     CHECK(OpenWith(other, "/registry/configmaps/slow/a", Decoded(text)).error().code ==
           "object-encrypted");
-    CHECK(OpenWith("resources: []", "a", Decoded(text)).error().code == "object-encrypted");
+    CHECK(OpenWith("resources: [{providers: [{identity: {}}]}]", "a", Decoded(text)).error().code ==
+          "object-encrypted");
     Bytes stored = Decoded(text);
     // Every length: of CBC nothing tells that only blocks at its end are missing.
     for (; stored.size() > 20; stored.pop_back()) {

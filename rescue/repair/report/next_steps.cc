@@ -86,6 +86,11 @@ Steps FirstStart(const Outcome& outcome) {
   if (const std::string other = OtherOrigin(outcome.origin, *host.kind); !other.empty())
     return {{.sentence = other}};
   Steps steps = WithAction(Action::kStart, node::StepsFor(host, host.kind->procedures.first_start));
+  if (node::BootstrapsFromData(*host.kind)) {
+    steps.push_back({.command = node::HowToStart(host).command.shell,
+                     .place = StepPlace::Here(),
+                     .action = Action::kStart});
+  }
   if (outcome.origin != nullptr || !host.kind->home.usual.empty()) return steps;
   return Prefixed(
       fmt::format("the distribution that created the backup is unknown; for {}: ", host.kind->name),
