@@ -18,6 +18,7 @@
 #include "rescue/etcd/backup/restore_builder.h"
 #include "rescue/etcd/backup/sound_source.h"
 #include "rescue/repair/datadir/node_etcd.h"
+#include "rescue/repair/datadir/rescue_records.h"
 #include "rescue/repair/observe/other_copies.h"
 #include "rescue/repair/report/next_steps.h"
 #include "rescue/repair/session/backup_source.h"
@@ -64,11 +65,11 @@ Status CheckMemory(const backup::Source& source) {
 }
 
 // K3s and RKE2 have the backup's certificates only if its cluster has run here, and has not rotated them.
-bool MayLackCertificates(const node::NodeKind& kind, const etcd::Findings* old,
-                         const backup::RestorePlan& restore) {
+bool MayLackCertificates(const datadir::Target& target, const backup::RestorePlan& restore) {
+  const node::NodeKind& kind = *target.places.host.kind;
   if (!node::BootstrapsFromData(kind) || restore.carries_log) return false;
-  // A restored database is at entry 1 until etcd has run.
-  if (old == nullptr || old->ConsistentIndex() <= 1 || !restore.parting) return true;
+  // The data may come from an earlier restore, and never have been started.
+  if (!restore.parting || datadir::CanUndoRescue(target)) return true;
   const auto& lost = restore.parting->first.keys;
   const auto is_bootstrap = [&](const etcd::LostKey& key) {
     return key.name.starts_with(kind.keys_read_first);
@@ -330,7 +331,7 @@ Result<std::string> FromElsewhere::Plan(const Context& context, Place& place, Pl
   }
   result.backup = source_.moment;
   result.added = restore_.added;
-  result.may_lack_certificates = MayLackCertificates(*target.places.host.kind, old, restore_);
+  result.may_lack_certificates = MayLackCertificates(target, restore_);
   if (old != nullptr && result.ways_out.empty() &&
       (context.request.command == Command::kPlan || !restore_.plan.facts.loss.none())) {
     ASSIGN_OR_RETURN(result.ways_out, FindWaysBeside(target, *old, source_, restore_));

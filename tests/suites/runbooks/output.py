@@ -15,6 +15,7 @@ VARIABLE = {
     "REVISION": r"\b\d{10,}\b",  # after a bump, which is derived from the clock
     "POSITION": r"(?<=index )\d+|(?<=revision )\d+",  # aging repeats the requests that time out
     "READABLE": r"\d+(?= keys; the database is corrupt)",  # depends on the layout of the pages
+    "KEYS": r"(?<=it serves )\d+",  # aging leaves some keys
     "PROCESS": r"(?<=process )\d+",
     "TERM": r"(?<=term )\d+",
     "READABLE": r"\d+(?= keys; the database is corrupt)",  # depends on how etcd has split its pages

@@ -90,10 +90,14 @@ commands:
     apply: allowed
     prints: |
       etcd on m1 is not running.
-      evidence  no problem was found that would prevent etcd from starting
+      evidence  its last run failed for lack of space; the last fatal log line: failed
+                to commit tx: write /srv/m1/etcd/member/snap/db: no space left on
+                device
       cluster   m1 is the only member
       checked   database structure, WAL, alarms, free space, configuration,
                 certificates, etcd's log
+      note      its disk has free space now; if it exits again, check the file system
+                and the quota of the path in that log line
       next      start etcd: systemctl start etcd
   - diagnose: m1/3
     like: m1
