@@ -256,7 +256,8 @@ def learners(bench, version):
         words = member.command(bench.program, "rejoin", member.data, "--yes", "--timeout=8", *options, **IN_A_POD)
         with subprocess.Popen(words, stdin=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as run:
             wait_until("the new WAL", lambda: run.poll() is not None or (
-                (listed_at(first, member) or {}).get("isLearner") and not os.path.exists(member.data + "/member/snap")
+                (listed_at(first, member) or {}).get("isLearner")
+                and not os.path.exists(member.data + "/member/snap/db")
                 and os.path.exists(member.data + "/member/wal/%016x-%016x.wal" % (0, 0))))
             os.makedirs(member.data + "/member/snap", exist_ok=True)
             with open(member.data + "/member/snap/db", "w") as database:
