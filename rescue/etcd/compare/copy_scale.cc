@@ -27,6 +27,37 @@ bool MayHaveBump(const Copy& copy, const RevisionBump& bump) {
   return copy.revision >= bump.to && !is_in_other_bump && !has_write_in_gap;
 }
 
+// A running member shows no bump. But the writes that were only in its WAL were applied after the
+// bump, so their distance from the same writes in `other` is its size. To rule out a coincidence,
+// that distance must be round, longer than the Raft log, and free of records.
+std::optional<RevisionBump> FindBumpByShiftedWrite(const Copy& copy, const Copy& other) {
+  constexpr std::uint64_t kRound = 1000;
+  if (!copy.is_running || !copy.keys || !other.keys || copy.last_index == 0 ||
+      Excess(copy.revision, other.revision) <= copy.last_index) {
+    return std::nullopt;
+  }
+  std::uint64_t size = 0;
+  std::uint64_t last_before = 1;
+  std::uint64_t first_after = copy.revision;
+  ForEachKeyOfBoth(*copy.keys, *other.keys, [&](KeyVersions own, KeyVersions theirs) {
+    if (own.empty()) return;
+    for (const auto revision : std::array<std::uint64_t, 2>{own[0].created, own[0].modified}) {
+      if (revision <= other.keys->revision) {
+        last_before = std::max(last_before, revision);
+      } else {
+        first_after = std::min(first_after, revision);
+      }
+    }
+    if (theirs.empty() || own[0].version != theirs[0].version || own[0].value != theirs[0].value)
+      return;
+    const std::uint64_t shift = Excess(own[0].modified, theirs[0].modified);
+    if (shift > copy.last_index && shift % kRound == 0) size = shift;
+  });
+  const std::uint64_t gap = Excess(first_after, last_before);
+  if (size == 0 || gap <= size || gap >= kRevisionUnit) return std::nullopt;
+  return RevisionBump{last_before, last_before + size};
+}
+
 }  // namespace
 
 bool AreInOneUnit(const Copy& a, const Copy& b) {
@@ -45,6 +76,8 @@ RevisionScale ScaleBeside(const Copy& copy, const Copy& other) {
     const std::uint64_t rest = Excess(bump.to, bump.from) % kRevisionUnit;
     if (rest != 0 && !MayHaveBump(other, bump)) scale.skipped.push_back({bump.to - rest, bump.to});
   }
+  if (const auto bump = copy.bumps.empty() ? FindBumpByShiftedWrite(copy, other) : std::nullopt)
+    scale.skipped.push_back(*bump);
   return scale;
 }
 

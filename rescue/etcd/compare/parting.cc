@@ -226,6 +226,12 @@ class CopyPair {
   // estimates include the later entries that wrote nothing, hence the margins.
   bool HasShorterLog(const PairSide& own, const PairSide& other) const {
     if (!own.was_ever_restored() || LastEntryOf(own.copy) == 0) return false;
+    // A running member does not show a bump of an unusual size, which takes no entries.
+    const bool may_hide_bump = own.copy.is_running && own.EntryAtRevision(match_.agreed) == 0;
+    if (may_hide_bump && own.copy.last_term > other.copy.last_term &&
+        LastEntryOf(own.copy) >= other.EntryAtRevision(match_.agreed)) {
+      return false;
+    }
     const std::uint64_t margin =
         other.was_ever_restored() ? Excess(other.applied, match_.agreed) + kEntriesOfStart : 0;
     return other.EntryAtRevision(match_.agreed) > 2 * own.EntryAtRevision(match_.agreed) + margin;

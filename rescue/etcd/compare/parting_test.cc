@@ -4,6 +4,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "rescue/etcd/compare/compare_members.h"
+#include "rescue/etcd/compare/key_index_builder.h"
 #include "rescue/etcd/mvcc/bump.h"
 
 namespace rescue::etcd {
@@ -102,6 +103,52 @@ TEST_CASE("ARunningMemberTellsOnlyWhichSideHasMore") {
   CHECK((IsListedFirst(pair.Between(0, 1)) && !IsListedFirst(pair.Between(1, 0))));
   CHECK(Describe(pair.Lost(1, 0).writes) == "290 to 330 writes");
   CHECK(Describe(pair.Lost(0, 1).writes) == "up to 40 writes");
+}
+
+TEST_CASE("ASmallBumpOfARunningMemberIsNoRestore") {
+  const Copy former = MemberAfter("B", 150);
+  Copy running = RescuedCopy(MemberAfter("A", 150), 100'000'000, 3);
+  running.is_running = true;
+  running.has_log = false;
+  running.bumps.clear();
+  running.terms.clear();
+  CHECK_FALSE(FindParting(running, former).first.may_be_restore);
+
+  SECTION("a restore starts the terms again") { running.last_term = 2; }
+  SECTION("a restore starts the indexes again") {
+    running.last_index = running.commit = running.consistent_index = 7;
+  }
+  CHECK(FindParting(running, former).first.may_be_restore);
+}
+
+// Writes 50 keys three times. The last five writes come after the bump.
+std::shared_ptr<const KeyIndex> KeysAroundBump(std::uint64_t bump, std::uint64_t writes) {
+  KeyIndexBuilder builder;
+  KeyState state;
+  for (std::uint64_t write = writes - 50; write < writes; ++write) {
+    state.created = write % 50 + 2;
+    state.modified = write + 2 + (write < 145 ? 0 : bump);
+    state.version = write / 50 + 1;
+    builder.Add(fmt::format("/app/{}", write % 50), state.modified, state);
+  }
+  return std::make_shared<const KeyIndex>(
+      std::move(builder).Finish(state.modified, state.modified));
+}
+
+TEST_CASE("WritesThatWereAppliedAfterASmallBumpAreNoFork") {
+  constexpr std::uint64_t kBump = 100'000'000;
+  Copy former = MemberAfter("B", 150);
+  former.keys = KeysAroundBump(0, 150);
+  for (const std::uint64_t writes : {150U, 148U}) {
+    Copy running = CopyAtRevision("A", kBump + writes + 1, 7);
+    running.is_running = running.alone = true;
+    running.last_term = 3;
+    running.last_index = 160;
+    running.keys = KeysAroundBump(kBump, writes);
+    const Parting parting = FindParting(former, running);
+    CHECK_FALSE(parting.differs);
+    CHECK(parting.first.writes.at_least == 150 - writes);
+  }
 }
 
 TEST_CASE("AClusterMayReachTheNextUnitByWriting") {
