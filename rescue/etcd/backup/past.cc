@@ -2,6 +2,7 @@
 
 #include "rescue/etcd/compare/key_index_builder.h"
 #include "rescue/etcd/compare/key_match.h"
+#include "rescue/etcd/mvcc/pinned_commit.h"
 
 namespace rescue::backup {
 namespace {
@@ -88,6 +89,18 @@ Result<etcd::KeyMatch> MatchSnapshots(const bolt::Database& one, const bolt::Dat
   ASSIGN_OR_RETURN(etcd::KeyMatch oldest, MatchOldest(one, other, end));
   if (newest.different) oldest.different = newest.different;
   return oldest;
+}
+
+bool IsSeenToFork(const FileView& data, std::string_view path, const bolt::Database& snapshot) {
+  constexpr int kMaxAttempts = 20;
+  for (int attempt = 0; attempt < kMaxAttempts; ++attempt) {
+    const auto commit = etcd::TryToPinCommit(data, path);
+    if (!commit || !commit->file) continue;
+    const auto own = bolt::Database::Open(*commit->file);
+    const auto match = own ? MatchSnapshots(*own, snapshot) : Fail(own.error());
+    return match && match->different;
+  }
+  return false;
 }
 
 }  // namespace rescue::backup

@@ -12,6 +12,9 @@ namespace rescue::backup {
 // The evidence for etcd::RelationOf. Errors: those of bolt ("kDataDamaged") and of reading.
 Result<etcd::KeyMatch> MatchSnapshots(const bolt::Database& one, const bolt::Database& other);
 
+// The same comparison for a database that etcd may be writing to. An error proves nothing.
+bool IsSeenToFork(const FileView& data, std::string_view path, const bolt::Database& snapshot);
+
 // Whether two records of one revision are the same write. The lease does not count:
 // etcd-backup-restore leaves it out of what it restores, and so of what a compaction job makes.
 bool IsSameWrite(ByteView record, ByteView other);

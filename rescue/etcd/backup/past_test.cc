@@ -1,5 +1,6 @@
 #include "rescue/etcd/backup/past.h"
 
+#include <atomic>
 #include <catch2/catch_test_macros.hpp>
 
 #include "rescue/etcd/backup/store_testing.h"
@@ -53,6 +54,54 @@ TEST_CASE("Another cluster's backup, and one from before a former restore, are o
   CHECK(KinshipOf(restored, all) == Kinship::kLeftPast);
   CHECK(KinshipOf(restored, all, {.finished = 305}) == Kinship::kLeftPast);
   CHECK(KinshipOf(restored, all, {.finished = 380}) != Kinship::kSamePast);
+}
+
+// A database whose pages etcd reuses after a number of reads.
+class RewrittenDatabase final : public FileView {
+ public:
+  RewrittenDatabase(ByteView before, ByteView after, int reads)
+      : before_(before), after_(after), reads_left_(reads) {}
+
+  Result<std::unique_ptr<ReadableFile>> Open(std::string_view /*path*/) const override {
+    return std::make_unique<File>(*this);
+  }
+  Result<FileStatus> Stat(std::string_view /*path*/) const override { return {}; }
+  Result<std::vector<DirectoryEntry>> List(std::string_view /*path*/) const override { return {}; }
+
+ private:
+  struct File final : ReadableFile {
+    explicit File(const RewrittenDatabase& database) : owner(database) {}
+    std::uint64_t size() const override { return owner.bytes().size(); }
+    Result<std::size_t> ReadAt(std::uint64_t offset, std::span<std::byte> into) const override {
+      --owner.reads_left_;
+      return bolt::testing::ViewFile(owner.bytes()).ReadAt(offset, into);
+    }
+    const RewrittenDatabase& owner;
+  };
+
+  ByteView bytes() const { return reads_left_ > 0 ? before_ : after_; }
+
+  ByteView before_;
+  ByteView after_;
+  mutable std::atomic<int> reads_left_;
+};
+
+TEST_CASE("Pages that etcd reuses during the comparison neither show nor hide a fork") {
+  const History all = SampleHistory(900);
+  const auto before = MakeBackend(all.Until(400));
+  const auto after = MakeBackend(all);
+  for (const bool has_forked : {false, true}) {
+    History saved = all.Until(300);
+    if (has_forked) saved.Put("/registry/since", "other");
+    const auto pages = MakeBackend(saved);
+    const bolt::testing::ViewFile file(pages.bytes());
+    const auto snapshot = bolt::Database::Open(file).value();
+    for (int reads = 0; reads < 40; ++reads) {
+      CAPTURE(reads);
+      const RewrittenDatabase member(before.bytes(), after.bytes(), reads);
+      CHECK(IsSeenToFork(member, "db", snapshot) == has_forked);
+    }
+  }
 }
 
 TEST_CASE("A lease that a restore has lost makes no other write of it") {

@@ -13,15 +13,6 @@ namespace {
 
 constexpr std::size_t kMaxValueConcerns = 100;
 
-// Finds a fork of which compactions have left no two records at the same revision. A write by etcd
-// can disturb that, so an error proves nothing.
-bool HasOtherKeys(const FileView& data, const std::string& path, const bolt::Database& snapshot) {
-  const auto file = data.Open(path);
-  const auto own = file ? bolt::Database::Open(**file) : Fail(file.error());
-  const auto match = own ? backup::MatchSnapshots(*own, snapshot) : Fail(own.error());
-  return match && match->different;
-}
-
 Status JudgeSavedValues(const bolt::Database& snapshot, const kubernetes::StorageKeys& keys,
                         BackupComparison& comparison) {
   for (auto& [revision, saved] : comparison.differing) {
@@ -99,10 +90,11 @@ Result<bool> ValueCheck::Compare(const session::OpenBackups& backups, const std:
   RETURN_IF_ERROR(objects != nullptr
                       ? objects->Read(*undelete::ViewOfSnapshot(*file), etcd::kBackendPath, add)
                       : etcd::ForEachKeyOutline(snapshot, {.value_crc = true}, add));
-  // A corrupt member contradicts its own backups.
+  // The keys show a fork of which compactions have left no two records at the same revision. But a
+  // corrupt member contradicts its own backups.
   const bool asks_keys = records.differing.empty() && seen_.data.corruption.database.empty();
   if (records.HasForked() ||
-      (asks_keys && HasOtherKeys(*target_.data, findings_.backend_path, snapshot)))
+      (asks_keys && backup::IsSeenToFork(*target_.data, findings_.backend_path, snapshot)))
     return false;
   RETURN_IF_ERROR(JudgeSavedValues(snapshot, keys_, records));
   backups_.push_back({backups.is_file() ? backups.label()

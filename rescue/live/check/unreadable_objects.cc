@@ -24,6 +24,22 @@ std::string_view ResourceDirectory(std::string_view key) {
 }  // namespace
 
 Status ObjectScan::Read(const FileView& data, std::string_view path, const VisitOutline& visit) {
+  constexpr int kMaxSweeps = 3;
+  for (int sweep = 1;; ++sweep) {
+    const auto before = etcd::ReadBoundsBeside(data, path);
+    RETURN_IF_ERROR(Sweep(data, path, sweep == 1 ? visit : [](const etcd::KeyOutline&) {}));
+    if (sweep == kMaxSweeps || FindUnreadable().empty()) return {};
+    // A compaction may have removed a deletion whose put had been read already.
+    const auto after = etcd::ReadBoundsBeside(data, path);
+    if (!before || !after || (!before->compaction_pending && before->compacted == after->compacted))
+      return {};
+    suspects_.clear();
+    resources_.clear();
+    objects_ = undecodable_ = 0;
+  }
+}
+
+Status ObjectScan::Sweep(const FileView& data, std::string_view path, const VisitOutline& visit) {
   std::atomic<bool> has_magic = false;
   const auto extract = [&](ByteView key, ByteView value, std::string& packed) {
     const auto record = etcd::DecodeKeyRecord(key, value);

@@ -30,6 +30,8 @@ class ObjectScan {
     std::uint64_t others = 0;
   };
 
+  Status Sweep(const FileView& data, std::string_view path, const VisitOutline& visit);
+
   const kubernetes::StorageKeys& keys_;
   Unreadable suspects_;
   std::map<std::string, Counts, std::less<>> resources_;  // by their directory

@@ -40,6 +40,27 @@ TEST_CASE("OnlyTheCurrentValuesOfKubernetesCanBeUnreadable") {
   CHECK(ListUnreadable(history.Put("/app/masterleases/a", kWholeObject)) == "/app/a=;");
 }
 
+TEST_CASE("AnObjectThatACompactionRemovesDuringTheScanIsNotReported") {
+  etcd::testing::History history;
+  for (const char name : std::string("cde"))
+    history.Put(fmt::format("/registry/pods/{}", name), kWholeObject);
+  history.Put("/registry/pods/a", kCutObject).Put("/registry/pods/b", kCutObject);
+  rescue::testing::MemoryFileSystem files;
+  files.AddFile("db", etcd::testing::MakeBackend(history).bytes());
+  history.Delete("/registry/pods/a").Put("/registry/pods/c", kWholeObject);
+  const auto compacted = etcd::testing::MakeBackend(history, {.finished = history.revision()});
+
+  const kubernetes::StorageKeys keys;
+  ObjectScan scan(keys);
+  int visits = 0;
+  REQUIRE(scan.Read(files, "db", [&](const etcd::KeyOutline&) {
+    if (++visits == 5) REQUIRE(files.WriteAt("db", 0, compacted.bytes()));
+  }));
+  CHECK(visits == 5);
+  CHECK(scan.FindUnreadable().size() == 1);
+  CHECK(scan.FindUnreadable().contains("/registry/pods/b"));
+}
+
 TEST_CASE("AnEncryptionKeyIsMissingOnlyIfTheConfigurationIsKnown") {
   etcd::testing::History history;
   history.Put("/registry/secrets/a", "k8s:enc:aescbc:v1:key-10:20:30Z:x:\xff")
