@@ -4,7 +4,7 @@
 // when it is done, and deltas that were uploaded meanwhile have higher revisions and earlier times;
 // copies have any time; and a member that was cut off saves an old state late. Only between pasts,
 // as after a restore to an older state, the time does. Names say most of it; where they leave a
-// question, the content is asked. Where that shows neither one past nor two, the operator is.
+// question, the content decides. If it proves no lag and no fork, the operator is asked.
 #pragma once
 
 #include "rescue/etcd/backup/past.h"

@@ -1,4 +1,4 @@
-// Measures what lies in and beside a data directory.
+// Measures what is stored in and beside a data directory.
 #pragma once
 
 #include "rescue/repair/datadir/data_dir.h"
