@@ -59,7 +59,8 @@ std::vector<Row> MakeRows() {
       {"disk-full",
        DiskFull,
        "The disk is full",
-       "Free 126 MiB or more, but never delete anything in `member/`. `diagnose` lists what can go.",
+       "Free 126 MiB or more, but never delete anything in `member/`. `diagnose` lists what can "
+       "go.",
        {{"no space left on device", "etcd cannot extend its database or its WAL, and exits."}}},
       {"wrong-version",
        WrongVersion,
