@@ -7,11 +7,12 @@
 #
 # A User-Mode Linux that runs on processors with AMX, which trixie's does not, and twice as fast: its package in /var/tmp, for image/workshop.
 #
-# Usage: other_suites.sh URI [KEPT TREE]. prepare-container passes the last two. KEPT is the directory
-# for the etcds that are built; if it is '', none is. User-Mode Linux and its C library are unpacked into TREE.
+# Usage: other_suites.sh URI KEPT [TREE]. KEPT is the directory for the etcds that are built. If it is '',
+# only Debian 13's etcd is installed, which is enough for the demo. prepare-container passes TREE, into
+# which User-Mode Linux and its C library are unpacked.
 set -euo pipefail
 
-uri=$1 kept=${2-/var/cache/apt/archives/etcd} uml_tree=${3-}
+uri=$1 kept=$2 uml_tree=${3-}
 keyring=/usr/share/keyrings/debian-archive-keyring.gpg
 modules=(go.etcd.io/etcd/server/v3 go.etcd.io/etcd/etcdctl/v3 go.etcd.io/etcd/etcdutl/v3)
 scratch=$(mktemp -d)
@@ -56,13 +57,16 @@ build() (
 
 for suite in bookworm trixie forky; do
   use_suite "$suite"
-  unpack etcd-server etcd-client debian-archive-keyring
+  unpack debian-archive-keyring
   # Each suite has the keys of the next one, which an old container may lack.
   if [ "$suite" != forky ]; then
     keyring=$PWD/$suite.gpg
     cp -L usr/share/keyrings/debian-archive-keyring.gpg "$keyring"
   fi
-  install_programs "$(usr/bin/etcd --version | sed -n 's/^etcd Version: //p')" usr/bin
+  if [ -n "$kept" ] || [ "$suite" = trixie ]; then
+    unpack etcd-server etcd-client
+    install_programs "$(usr/bin/etcd --version | sed -n 's/^etcd Version: //p')" usr/bin
+  fi
   rm -r usr
 done
 if [ -n "$uml_tree" ]; then

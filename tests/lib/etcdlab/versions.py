@@ -8,7 +8,7 @@ import re
 from . import LabError, Skipped
 
 FOLDER = "/usr/lib/etcd"
-PACKAGED = ("3.4", "3.5")  # in every workshop
+PACKAGED = ("3.4", "3.5")  # in every workshop that runs tests
 BUILT = ("3.6", "3.7")     # missing where the workshop could not fetch Go modules
 
 
