@@ -104,7 +104,8 @@ def rescue(bench, survivor, expected, acks):
     lost, missing = losses(judge), judge.facts["lost_acknowledged"]
     if lost or wrong:
         check(said, "%d writes are lost, and nothing said so: %s" % (lost, "; ".join(wrong)))
-        check(not any("loses nothing" in stage["text"] for stage in answer["stages"]), "the stages say that nothing is lost")
+        check(not any("loses nothing" in stage["text"] for stage in answer["stages"]),
+              "the stages say that nothing is lost, but %d writes are (%s); the plan says: %s" % (lost, "; ".join(wrong), said))
         best, how = own_ways(bench, survivor, expected, acks)
         gone = judge.facts["values_gone"]
         check(best is None or best >= gone, "%d values are gone, after %s only %s: %s" % (gone, how, best, "; ".join(wrong)))
