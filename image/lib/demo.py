@@ -1,18 +1,18 @@
 """The program behind image/demo: runs its steps in order, cleans up, and prints the verdict."""
 import argparse
 import os
-import shlex
 import shutil
 import signal
 import sys
 import tempfile
 
 import demo_checks
+import demo_practice
 import demo_rescue
 import demo_scene
 import disaster
 import vm
-from demo_output import INDENT, Story
+from demo_output import Story
 from demo_scene import Files
 
 
@@ -26,6 +26,7 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--etcd", required=True)
     parser.add_argument("--etcdctl", required=True)
     parser.add_argument("--agent", help="run this program in User-Mode Linux instead of booting the image")
+    parser.add_argument("--practice", action="store_true", help="leave the files for the README's commands in the clone")
     parser.add_argument("--young", action="store_true", help="do not age the cluster, which saves time in tests")
     return parser.parse_args()
 
@@ -40,6 +41,8 @@ def run_steps(options: argparse.Namespace, files: Files, story: Story) -> str:
         scene = demo_scene.make_disks(files, expected, options.from_backup, story)
         if options.keep:
             shutil.copyfile(files.disk, files.broken_disk)
+        if options.practice:
+            demo_practice.leave_files(scene)
 
         start = "run etcd-rescue-agent in User-Mode Linux" if options.agent else "boot the rescue image"
         if options.wizard:
@@ -80,18 +83,10 @@ def explain_failure(error: Exception, options: argparse.Namespace, story: Story)
     return "FAILED: " + reason.rstrip(":")
 
 
-def describe_kept_files(files: Files, can_boot: bool, story: Story) -> None:
-    story.line(f"\nThe files of this run are in {files.directory}")
-    if not os.path.exists(files.broken_disk):
-        return
-    story.detail("broken.img is the disk before step 3, state.img the disk after it, and"
-                 " console.log the VM's full output. master-secret.json unlocks both disks.")
-    if can_boot:
-        command = [os.path.join(disaster.ROOT, "image/boot"), "--disk", files.broken_disk]
-        if os.path.exists(files.backup_disk):
-            command += ["--disk", files.backup_disk]
-        story.detail("To rescue the broken disk with the wizard:")
-        story.line(INDENT + shlex.join([*command, "--secret", files.secret]))
+def describe_kept_files(files: Files, story: Story) -> None:
+    story.line(f"\nThe logs and the secret of this run are in {files.directory}")
+    if os.path.exists(files.broken_disk):
+        story.detail("broken.img is the disk before step 3, and state.img the disk after it.")
 
 
 def main() -> int:
@@ -117,9 +112,13 @@ def main() -> int:
     for ignored in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(ignored, signal.SIG_IGN)
     if files and options.keep:
-        describe_kept_files(files, not options.agent, story)
+        describe_kept_files(files, story)
     elif files:
         shutil.rmtree(files.directory, ignore_errors=True)
+    if status == 0 and options.practice:
+        demo_practice.describe_uses(story)
+    elif status == 0 and options.agent and not options.wizard:
+        demo_practice.describe_uses_without_image(story)
     if options.agent:
         verdict += "; the image itself was not built or booted, because mkosi cannot run here"
     story.line(f"\nVERDICT: {verdict}")

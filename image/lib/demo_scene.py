@@ -38,6 +38,7 @@ class Scene:
     """The state before the rescue, with which the result is compared."""
     files: Files
     expected: disaster.Expected
+    uuid: str
     volume: dict[str, disaster.Entry]
     header_digest: str
     backup_digest: str | None
@@ -70,7 +71,7 @@ def make_disks(files: Files, expected: disaster.Expected, with_backup: bool, sto
         story.detail("a second disk, labeled BACKUP, holds snapshot.db")
     else:
         disaster.make_job(files.job, uuid)
-    return Scene(files=files, expected=expected, volume=disaster.inventory(tree),
+    return Scene(files=files, expected=expected, uuid=uuid, volume=disaster.inventory(tree),
                  header_digest=disaster.header_digest(files.disk)[0],
                  backup_digest=disaster.file_digest(files.backup_disk) if with_backup else None,
                  secrets=disaster.Secrets(key, salt, uuid, files.secret))

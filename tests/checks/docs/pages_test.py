@@ -22,8 +22,10 @@ ALL_PAGES = ["*.md", *(top + "/**/*.md" for top in (".ci", ".github", "image", "
 ERRORS = "rescue/manual/errors.md"
 LONGEST_README = 130   # lines: it is read in a hurry
 LONGEST_LINE = 100
-# Lines that cannot be wrapped: a single link, and a heading that quotes a message of etcd.
-UNBREAKABLE = re.compile(r"\s*(?:[-*] |\d+\. )?(?:\(?!?\[[^]]*\]\(\S+\)[.,;:)]*|\[[^]]+\]: \S+|<?https?://\S+)|#+ `[^`]+`")
+# Lines that cannot be wrapped: a single link, a heading that quotes a message of etcd, and a table row
+# with a command of image/ that people paste.
+UNBREAKABLE = re.compile(r"\s*(?:[-*] |\d+\. )?(?:\(?!?\[[^]]*\]\(\S+\)[.,;:)]*|\[[^]]+\]: \S+|<?https?://\S+)|#+ `[^`]+`"
+                         r"|\| [^|]+ \| `image/[^`]+` \|")
 OURS = re.compile(r"(?:\.ci|image|initramfs|rescue|tests|tui)/[\w./-]*\w")
 NOT_IN_A_CLONE = {"image/keys"}   # image/build makes it
 NAMED_WORDS = {"image/export", "tests/run"}   # every word that they take is in their --help
@@ -110,6 +112,8 @@ def typed(text: str) -> Iterator[list[str]]:
     lines = [re.sub(r"^((\$|root@\S+#) (sudo )?|(\w+ +|on \S+: )(?=etcd-rescue ))", "", line.strip())
              for line, is_code in classified_lines(text.replace("\\\n", "")) if is_code and "```" not in line]
     for code in itertools.chain(lines, *(re.findall(r"`([^`]+)`", part) for part in (prose(text), *lines))):
+        # rescue-client's console command is a command of its own.
+        code = re.sub(r'"exec:(image/[^"]+)"(.*)', r"ADDRESS\2; \1", code)
         for part in re.split(r"(?:^|\s)#\s.*|&&|[|;()<>]", code):
             # Talos wants commas between the words.
             words = re.split(r"[\s,]+", re.sub(r"^(command:|image/workshop) ", "", part.strip()))

@@ -36,6 +36,10 @@ def check_story_is_short(output):
     check(len(story) <= MAX_STORY_LINES, f"the story has {len(story)} lines:\n{output}")
 
 
+def printed_commands(output):
+    return re.findall(r"^ +(image/.*)$", output, re.MULTILINE)
+
+
 def play_wizard(bench, options, operate, status, verdict, size=(80, 24)):
     """Runs the demo in tmux, lets operate(screen) use the wizard, and checks how the demo ends."""
     command = ["sh", "-c", RECORD_STTY, "sh", *demo_command("--wizard", *options)]
@@ -130,6 +134,7 @@ def job_rescues(bench):
     verdict = done.stdout.splitlines()[-1]
     check(done.returncode == 0 and verdict.startswith("VERDICT: rescued: ") and NO_IMAGE in verdict, done.stdout)
     check_story_is_short(done.stdout)
+    check(printed_commands(done.stdout) == ["image/demo --wizard"], "only the wizard works without the image:\n" + done.stdout)
     return verdict
 
 
