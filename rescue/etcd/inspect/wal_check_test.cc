@@ -15,9 +15,9 @@ namespace {
 // A WAL and a database that are written side by side.
 class WalAndDatabase {
  public:
-  void Put(const std::string& key, const std::string& value) {
-    PutInWal(key, value);
-    PutInDatabase(key, value);
+  void Put(const std::string& key, const std::string& value, std::uint64_t lease = 0) {
+    PutInWal(key, value, lease);
+    history_.Put(key, value, lease);
   }
 
   void PutSeveral(const std::string& prefix) {
@@ -27,18 +27,21 @@ class WalAndDatabase {
   void PutInDatabase(const std::string& key, const std::string& value) { history_.Put(key, value); }
   void DeleteInDatabase(const std::string& key) { history_.Delete(key); }
 
-  void PutInWal(const std::string& key, const std::string& value) {
+  void PutInWal(const std::string& key, const std::string& value, std::uint64_t lease = 0) {
     std::string put;
     ProtoWriter fields(put);
     fields.add_bytes(1, key);
     fields.add_bytes(2, value);
-    std::string request;
-    ProtoWriter(request).add_bytes(kPutField, put);
-    AddEntry(raftlog::EntryType::kNormal);
-    WalRequest& logged = *window_.emplace(window_.begin());
-    logged.entry.index = log_.last_index();
-    logged.entry.data = ToBytes(AsBytes(request));
-    logged.request = DecodeKeyRequest(logged.entry.data).value();
+    if (lease != 0) fields.add_uint64(3, lease);
+    AddRequest(kPutField, put);
+  }
+
+  void Grant(std::uint64_t lease) {
+    std::string grant;
+    ProtoWriter fields(grant);
+    fields.add_uint64(1, 3600);
+    fields.add_uint64(2, lease);
+    AddRequest(kLeaseGrantField, grant);
   }
 
   void ChangeMembers() { AddEntry(raftlog::EntryType::kConfChange); }
@@ -81,6 +84,16 @@ class WalAndDatabase {
     alignment.window = std::move(window_);
     MatchRevisions(alignment.window, alignment.revisions);
     return alignment;
+  }
+
+  void AddRequest(RequestField field, const std::string& message) {
+    std::string request;
+    ProtoWriter(request).add_bytes(field, message);
+    AddEntry(raftlog::EntryType::kNormal);
+    WalRequest& logged = *window_.emplace(window_.begin());
+    logged.entry.index = log_.last_index();
+    logged.entry.data = ToBytes(AsBytes(request));
+    logged.request = DecodeKeyRequest(logged.entry.data).value();
   }
 
   void AddEntry(raftlog::EntryType type) {
@@ -148,6 +161,27 @@ TEST_CASE("ForcingANewClusterDoesNotHideASkippedWrite") {
     member.ForceNewCluster();
     member.PutInWal("skipped", "value");
     CHECK(member.CountSkippedWrites(/*compacts=*/true) == 1);
+  }
+}
+
+TEST_CASE("APutWithALeaseCountsAsSkippedOnlyIfThatLeaseExisted") {
+  constexpr std::uint64_t kLease = 7;
+  const bool compacts = GENERATE(false, true);
+  WalAndDatabase member;
+  member.PutSeveral("before/");
+  member.PutInWal("event/1", "value", kLease);
+  SECTION("a later write has the lease") {
+    member.Put("event/2", "value", kLease);
+    CHECK(member.CountSkippedWrites(compacts) == 1);
+  }
+  SECTION("the lease was granted in between") {
+    member.Grant(kLease);
+    member.Put("event/2", "value", kLease);
+    CHECK(member.CountSkippedWrites(compacts) == 0);
+  }
+  SECTION("the later write has another lease") {
+    member.Put("event/2", "value", kLease + 1);
+    CHECK(member.CountSkippedWrites(compacts) == 0);
   }
 }
 

@@ -132,8 +132,11 @@ class HistoryComparison {
     std::uint64_t next = at == 0 ? latest_ + 1 : revisions_[at - 1]->main;
     TouchedKeys later;
     std::uint64_t exact = 0;  // the revision at which etcd applied the request, if that is certain
-    const KeySpace space(StatesBefore(later, exact), Users());
+    KeySpace space(StatesBefore(later, exact), Users());
+    std::size_t previous = 0;  // the position of the previous write in the window
     for (const LoggedWrite& write : writes_) {
+      ForgetGrantedLeases(previous, write.position, space);
+      previous = write.position;
       const bool follows_writer =
           at < revisions_.size() && revisions_[at]->writer && revisions_[at]->main + 1 == next;
       const bool precedes_anchor = at == 0 || revisions_[at - 1]->is_anchor;
@@ -143,6 +146,7 @@ class HistoryComparison {
         // Deletions have no value that could tell histories apart.
         const auto deletes = [](const HeldRecord& it) { return it.state.created == 0; };
         if (!std::ranges::all_of(revisions_[at]->records, deletes)) ++tally_.found;
+        RememberLeases(*revisions_[at], space);
         next = revisions_[at++]->main;
       } else if (at == revisions_.size() && !alignment_.has_all_revisions) {
         break;
@@ -152,6 +156,22 @@ class HistoryComparison {
       later.Add(write.logged.request);
     }
     if (tally_.missing == 0) tally_.found_first = tally_.found;
+  }
+
+  // etcd rejects a put whose lease does not exist. A lease that a write has used has existed since
+  // its grant, so it cannot explain why a put between the two is missing.
+  static void RememberLeases(const RevisionRecords& revision, KeySpace& space) {
+    if (!revision.is_anchor) return;
+    for (const HeldRecord& it : revision.records) {
+      if (it.state.lease != 0) space.SetLease(it.state.lease, true);
+    }
+  }
+
+  void ForgetGrantedLeases(std::size_t from, std::size_t to, KeySpace& space) const {
+    for (const WalRequest& it : std::span(alignment_.window).subspan(from, to - from)) {
+      if (it.request.kind != RequestKind::kLeaseGrant) continue;
+      space.SetLease(it.request.lease, std::nullopt);
+    }
   }
 
   // One of the newest `count` revisions may be matched with a failed repetition of `write`.

@@ -64,6 +64,8 @@ class KeySpace {
   std::vector<Effect> Possible(const KeyRequest& request, std::uint64_t revision) const;
   // What it did: from now on that is so.
   void Take(const KeyRequest& request, const Effect& effect);
+  // Records whether a lease exists, for a caller with other evidence. nullopt means unknown.
+  void SetLease(std::uint64_t lease, std::optional<bool> exists) { leases_[lease] = exists; }
 
   Admission& admission() { return admission_; }
 
