@@ -36,6 +36,12 @@ class WalAndDatabase {
     AddRequest(kPutField, put);
   }
 
+  void DeleteInWal(const std::string& key) {
+    std::string deletion;
+    ProtoWriter(deletion).add_bytes(1, key);
+    AddRequest(kDeleteRangeField, deletion);
+  }
+
   void Grant(std::uint64_t lease) {
     std::string grant;
     ProtoWriter fields(grant);
@@ -183,6 +189,17 @@ TEST_CASE("APutWithALeaseCountsAsSkippedOnlyIfThatLeaseExisted") {
     member.Put("event/2", "value", kLease + 1);
     CHECK(member.CountSkippedWrites(compacts) == 0);
   }
+}
+
+TEST_CASE("ADeletionDoesNotHideTheSkippedWriteBeforeIt") {
+  const bool is_repetition = GENERATE(false, true);
+  WalAndDatabase member;
+  member.PutSeveral("before/");
+  member.DeleteInWal(is_repetition ? "before/b" : "before/a");
+  member.DeleteInWal("before/b");
+  member.DeleteInDatabase("before/b");
+  member.Put("before/a", "newer value");
+  CHECK(member.CountSkippedWrites(/*compacts=*/false) == (is_repetition ? 0U : 1U));
 }
 
 TEST_CASE("ForcingANewClusterDoesNotHideACorruptValue") {

@@ -139,10 +139,11 @@ class HistoryComparison {
       previous = write.position;
       const bool follows_writer =
           at < revisions_.size() && revisions_[at]->writer && revisions_[at]->main + 1 == next;
-      const bool precedes_anchor = at == 0 || revisions_[at - 1]->is_anchor;
+      const bool is_writer = at < revisions_.size() && revisions_[at]->writer == write.position;
+      const bool is_between = !is_writer && follows_writer && (at == 0 || Precedes(write, at - 1));
       // NOLINTNEXTLINE(clang-analyzer-deadcode.DeadStores): `space` reads it by reference
-      exact = follows_writer && precedes_anchor && next > compacted_ ? next - 1 : 0;
-      if (at < revisions_.size() && revisions_[at]->writer == write.position) {
+      exact = is_between && next > compacted_ ? next - 1 : 0;
+      if (is_writer) {
         // Deletions have no value that could tell histories apart.
         const auto deletes = [](const HeldRecord& it) { return it.state.created == 0; };
         if (!std::ranges::all_of(revisions_[at]->records, deletes)) ++tally_.found;
@@ -156,6 +157,21 @@ class HistoryComparison {
       later.Add(write.logged.request);
     }
     if (tally_.missing == 0) tally_.found_first = tally_.found;
+  }
+
+  // Returns whether etcd has certainly applied `write` before it wrote `revisions_[at]`. A revision
+  // is matched with the newest request that fits, so no older one since the last anchor may fit.
+  bool Precedes(const LoggedWrite& write, std::size_t at) const {
+    const RevisionRecords& revision = *revisions_[at];
+    if (revision.is_anchor) return true;
+    const auto older = std::span(revisions_).subspan(at);
+    const auto anchor = std::ranges::find_if(older, &RevisionRecords::is_anchor);
+    if (!revision.writer || anchor == older.end()) return false;
+    for (std::size_t position = write.position; position < (*anchor)->writer; ++position) {
+      const NamedWrites named(alignment_.window[position].request);
+      if (named.MayLeaveAll(revision.records)) return false;
+    }
+    return true;
   }
 
   // etcd rejects a put whose lease does not exist. A lease that a write has used has existed since
