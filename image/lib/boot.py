@@ -10,6 +10,7 @@ import vm
 from serial_console import ESCAPE_KEY, FIRMWARE_ENDS, attached, show
 
 TIMED_OUT = 124
+STOP_SIGNALS = (signal.SIGHUP, signal.SIGTERM)
 
 
 def arguments() -> argparse.Namespace:
@@ -100,9 +101,18 @@ def boot(machine: vm.Machine, job_given: bool, timeout: float | None, rpc: str =
     return status
 
 
+def stop(received: int, _frame: object) -> None:
+    """Exits so that the VM's files are removed. A hangup causes further signals, which must not interrupt that."""
+    for number in (*STOP_SIGNALS, signal.SIGINT):
+        signal.signal(number, lambda *_: None)
+    sys.exit(128 + received)
+
+
 def main() -> int:
     options = arguments()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    for number in STOP_SIGNALS:
+        if signal.getsignal(number) != signal.SIG_IGN:  # as under nohup
+            signal.signal(number, stop)
     if options.accel:
         os.environ[vm.ACCELERATOR] = options.accel
     credentials = {}

@@ -94,6 +94,7 @@ def judge_disk(bench, command, kept):
 
 def the_readme_commands_work_after_the_demonstration(bench):
     """They are pasted into a terminal, one after the other."""
+    subprocess.run(["mount", "-t", "tmpfs", "shm", "/dev/shm"], check=True)
     with finished_demo(bench) as (_, kept):
         for command in readme_commands():
             check_disk_is_broken(command, kept)
@@ -101,6 +102,7 @@ def the_readme_commands_work_after_the_demonstration(bench):
                 if "job" not in command:
                     use_wizard(screen)
                 check(screen.ended(BOOT_PATIENCE) == 0, f"{command} failed:\n{screen.history()}")
+            check(not os.listdir("/dev/shm"), "the VM's files were left behind by " + command)
             judge_disk(bench, command, kept)
     return "three commands, and no write lost"
 
