@@ -16,12 +16,13 @@ else()
 endif()
 
 # With RESCUE_BATCH the libraries of each of these lists are compiled as one file. They must all be hot
-# or all be cold, and a program that links one of them links them all.
+# or all be cold, and a program that links one of them links them all. The lists are balanced so that
+# two compilers finish the image's programs at about the same time.
 set(batches batch_formats batch_plans batch_knowledge batch_agent batch_network batch_toolbox)
 set(batch_formats base edit bolt raftlog kubernetes mvcc)
 set(batch_plans reconstruct inspect compare plan backup)
-set(batch_knowledge secret disk node causes procedures)
-set(batch_agent report datadir observe session guide unattended rpc tui shared agent)
+set(batch_knowledge secret disk node causes procedures report)
+set(batch_agent datadir observe session guide unattended rpc tui shared agent)
 set(batch_network network store_reader)
 set(batch_toolbox cluster local rejoin check initialize toolbox)
 
