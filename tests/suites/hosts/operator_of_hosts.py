@@ -11,7 +11,8 @@ from etcdlab import LabError, check
 MAX_ROUNDS = 8
 PROGRAM = r"(?:etcd-rescue|etcdctl\S*|systemctl|journalctl|docker|podman|tail|chown|ETCDCTL_\S+) "
 COMMAND = re.compile(rf"(?:.*?: )??({PROGRAM}.*)")
-NEEDS_NO_ACTION = re.compile(r"never start |restart all programs that watch |nothing to do"
+# The only client that watches is Patroni, and its case shows that it needs no restart.
+NEEDS_NO_ACTION = re.compile(r"never start |restart (all programs|the clients) that watch |nothing to do"
                              r"|for a new machine|take a new full snapshot")
 SAVED_FILE = re.compile(r" > (\S+\.json)$")
 ON_THE_OTHERS = "on each of them: "
