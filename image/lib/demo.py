@@ -1,11 +1,13 @@
 """The program behind image/demo: runs its steps in order, cleans up, and prints the verdict."""
 import argparse
+import contextlib
 import os
 import shutil
 import signal
 import sys
 import tempfile
 
+import demo_build
 import demo_checks
 import demo_practice
 import demo_rescue
@@ -26,23 +28,30 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--etcd", required=True)
     parser.add_argument("--etcdctl", required=True)
     parser.add_argument("--agent", help="run this program in User-Mode Linux instead of booting the image")
+    parser.add_argument("--build", help="run this program, which builds the image, during the first two steps")
     parser.add_argument("--practice", action="store_true", help="leave the files for the README's commands in the clone")
     parser.add_argument("--young", action="store_true", help="do not age the cluster, which saves time in tests")
     return parser.parse_args()
 
 
+def prepare_scene(options: argparse.Namespace, files: Files, story: Story) -> demo_scene.Scene:
+    story.step("kill a three-member etcd cluster under load")
+    expected = demo_scene.kill_cluster(files, options.etcd, options.keys, options.young, story)
+
+    story.step("put the survivor on an encrypted disk")
+    scene = demo_scene.make_disks(files, expected, options.from_backup, story)
+    if options.keep:
+        shutil.copyfile(files.disk, files.broken_disk)
+    if options.practice:
+        demo_practice.leave_files(scene)
+    return scene
+
+
 def run_steps(options: argparse.Namespace, files: Files, story: Story) -> str:
     """Returns the verdict of a successful rescue, and raises an exception otherwise."""
     with disaster.ProcessWatch() as watch:
-        story.step("kill a three-member etcd cluster under load")
-        expected = demo_scene.kill_cluster(files, options.etcd, options.keys, options.young, story)
-
-        story.step("put the survivor on an encrypted disk")
-        scene = demo_scene.make_disks(files, expected, options.from_backup, story)
-        if options.keep:
-            shutil.copyfile(files.disk, files.broken_disk)
-        if options.practice:
-            demo_practice.leave_files(scene)
+        with demo_build.image_built_meanwhile(options.build, story) if options.build else contextlib.nullcontext():
+            scene = prepare_scene(options, files, story)
 
         start = "run etcd-rescue-agent in User-Mode Linux" if options.agent else "boot the rescue image"
         if options.wizard:

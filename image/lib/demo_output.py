@@ -11,6 +11,7 @@ INDENT = "    "
 
 class Story:
     def __init__(self) -> None:
+        self.output = sys.stdout.fileno()
         self.printed = b""
         self._steps = 0
 
@@ -21,7 +22,7 @@ class Story:
         # The demo must still clean up after its terminal or pipe was closed.
         with contextlib.suppress(OSError):
             while content:
-                content = content[os.write(sys.stdout.fileno(), content):]
+                content = content[os.write(self.output, content):]
 
     def step(self, title: str) -> None:
         self._steps += 1

@@ -14,7 +14,7 @@ from demo_scene import Files
 from demo_uml import UmlGuest
 from disaster import Failure
 
-MEMORY_MIB = 2048
+MEMORY_MIB = 1024  # the kernel clears all of it at boot
 JOB_TIMEOUT_SECONDS = 1500  # from power-on to power-off, emulated on a busy machine
 CONSOLE_LINES_ON_FAILURE = 40
 REQUIRED_STAGES = ("unlock", "inspect", "apply", "verify", "seal")

@@ -60,6 +60,9 @@ def make_disks(files: Files, expected: disaster.Expected, with_backup: bool, sto
     key, salt = disaster.new_secret(files.secret)
     tree = files.path("tree")
     disaster.make_tree(files.survivor, expected, tree)
+    # Most of a WAL segment is preallocated. As a hole, that part need not be encrypted and decrypted.
+    for segment in Path(tree, "var/lib/etcd/member/wal").iterdir():
+        disaster.run(["fallocate", "--dig-holes", str(segment)])
     uuid = disaster.make_disk(files.disk, files.secret, tree, files.path("uml-make.log"))
     story.detail(f"{os.path.getsize(files.disk) >> 20} MiB, LUKS2 with AES-XTS and HMAC-SHA256,"
                  " and a new master secret")

@@ -21,7 +21,7 @@ RECORD_STTY = 'stty -g > stty-before; trap : INT; "$@"; status=$?; stty -g > stt
 
 
 def demo_command(*options):
-    """Returns the command that image/demo runs after the build, with a small cluster."""
+    """Returns the command that image/demo runs, with a small cluster."""
     version = versions.newest("3.5")
     return [sys.executable, os.path.join(REPOSITORY, "image/lib/demo.py"), "--young", "--keys", "100",
             "--etcd", versions.program(version, "etcd"), "--etcdctl", versions.program(version, "etcdctl"), *options]
@@ -151,8 +151,25 @@ def mistakes_are_refused(_bench):
     return f"{len(mistakes)} refusals and a failure"
 
 
+def failures_beside_the_build(bench):
+    """A failed step stops the build, and a failed build stops the demo before it boots an older image."""
+    endless = bench.path("endless-build")
+    with open(endless, "w") as script:
+        script.write("#!/bin/sh\nsleep 600\n")
+    os.chmod(endless, 0o700)
+    # A build that survived would keep the pipes open until the timeout.
+    done = subprocess.run(demo_command("--build", endless, "--etcd", "/nonexistent"), capture_output=True, text=True,
+                          timeout=300, check=False)
+    check(done.returncode == 1 and "/nonexistent" in done.stdout, str(done))
+    done = subprocess.run(demo_command("--build", "/bin/false"), capture_output=True, text=True, check=False)
+    check(done.returncode == 1 and done.stdout.endswith("VERDICT: FAILED: the image could not be built\n"), str(done))
+    check("[3]" not in done.stdout, str(done))
+    return "a failed step and a failed build"
+
+
 CASES = {
     "demo-mistakes": mistakes_are_refused,
+    "demo-build-failures": failures_beside_the_build,
     "demo-wizard": wizard_rescues,
     "demo-job": job_rescues,
     "demo-wizard-restores": wizard_restores,
