@@ -158,7 +158,7 @@ Result<etcd::Findings> InspectWithBackup(const FileView& data, etcd::InspectOpti
   const std::size_t count = std::min(older.size(), backup::kMaxSnapshotsTried - 1);
   Activity activity("searching the older snapshots", count);
   for (const backup::StoreObject& full : std::span(older).first(count)) {
-    auto findings = backup::StartingFrom(source, full).and_then(inspect);
+    auto findings = compat::AndThen(backup::StartingFrom(source, full), inspect);
     activity.Advance();
     if (!findings || !findings->recovery.supplement) continue;
     if (!best || MergeRank(findings->recovery) < MergeRank(best->recovery))
