@@ -1,4 +1,5 @@
 """Sets the demo's scene: a killed cluster, and its survivor on an encrypted disk."""
+import contextlib
 import json
 import os
 from dataclasses import dataclass
@@ -62,7 +63,8 @@ def make_disks(files: Files, expected: disaster.Expected, with_backup: bool, sto
     disaster.make_tree(files.survivor, expected, tree)
     # Most of a WAL segment is preallocated. As a hole, that part need not be encrypted and decrypted.
     for segment in Path(tree, "var/lib/etcd/member/wal").iterdir():
-        disaster.run(["fallocate", "--dig-holes", str(segment)])
+        with contextlib.suppress(disaster.Failure):  # not every file system has holes
+            disaster.run(["fallocate", "--dig-holes", str(segment)])
     uuid = disaster.make_disk(files.disk, files.secret, tree, files.path("uml-make.log"))
     story.detail(f"{os.path.getsize(files.disk) >> 20} MiB, LUKS2 with AES-XTS and HMAC-SHA256,"
                  " and a new master secret")
