@@ -257,8 +257,9 @@ class Machine:
 
     def _enter(self, *command):
         spaces = f"/proc/{self._init.pid}/ns/"
+        # In a chroot, the root of the mount namespace is not the machine's root.
         return ["nsenter", f"--mount={spaces}mnt", f"--net={spaces}net", f"--uts={spaces}uts",
-                f"--pid={spaces}pid_for_children", "env", "--chdir=/root", *command]
+                f"--pid={spaces}pid_for_children", f"--root=/proc/{self._init.pid}/root", "env", "--chdir=/root", *command]
 
     def spawn(self, line, output=None):
         return subprocess.Popen(self._enter("bash", "-c", line), env=ENVIRONMENT,
