@@ -300,6 +300,9 @@ class Planner {
         plan_.accepts_loss = true;
       }
       Append(steps, On(*node, std::move(rejoin)));
+      for (const Step& untried : node->member.untried) {
+        if (!compat::Contains(plan_.note, untried)) plan_.note.push_back(untried);
+      }
     }
     return steps;
   }

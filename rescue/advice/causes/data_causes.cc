@@ -231,15 +231,15 @@ Detected V2Data(const Situation& s) {
   const bool is_logged = !s.responds() && s.Logs("v2-data");
   if (s.data.upgrade.v2_data.empty() && !is_logged) return {};
   const bool fails = is_logged || (IsUpgrading(s) && !s.responds());
-  Cause cause{
-      .severity = fails ? Severity::kOutage : SeverityOfObstacle(s),
-      .summary = fails ? s.Failing("") + ": etcd 3.6 rejects the v2 keys in its data."
-                       : BlocksUpgrade(s, "it has v2 API keys"),
-      .evidence = s.data.upgrade.v2_data,
-      .steps = {{.sentence = fmt::format("{}delete the v2 keys, and upgrade only after etcd's next "
-                                         "snapshot (--snapshot-count)",
-                                         fails ? "start etcd 3.5 again with --enable-v2, " : ""),
-                 .command = "ETCDCTL_API=2 etcdctl ls --recursive"}}};
+  Cause cause{.severity = fails ? Severity::kOutage : SeverityOfObstacle(s),
+              .summary = fails ? s.Failing("") + ": etcd 3.6 rejects the v2 keys in its data."
+                               : BlocksUpgrade(s, "it has v2 API keys"),
+              .evidence = s.data.upgrade.v2_data,
+              .steps = Reconfigure(
+                  s, fmt::format("{}delete the v2 keys, and upgrade only after etcd's next "
+                                 "snapshot (--snapshot-count)",
+                                 fails ? "start etcd 3.5 again with --enable-v2, " : ""))};
+  cause.steps.back().command = "ETCDCTL_API=2 etcdctl ls --recursive";
   return fails && s.LacksQuorum().is_yes() ? WithRepair(s, std::move(cause)) : cause;
 }
 
@@ -255,18 +255,22 @@ Detected StaleLearners(const Situation& s) {
           fmt::format("{} {}, but the database still records the learner role; etcd "
                       "3.6 reads the roles from the database",
                       NamesOf(learners), Plural(learners.size(), "is a voter", "are voters")),
-      .steps = Say("run etcd 3.5.26 or a later 3.5 on every member first; those releases correct "
-                   "the member records")};
+      .steps = Reconfigure(
+          s,
+          "run etcd 3.5.26 or a later 3.5 on every member first; those releases correct "
+          "the member records")};
 }
 
 Detected RevivedMembers(const Situation& s) {
   const Members& revived = s.data.upgrade.revived;
   if (revived.empty()) return {};
-  Cause cause{.severity = SeverityOfObstacle(s),
-              .summary = BlocksUpgrade(s, "removed members would come back"),
-              .evidence = fmt::format("the database lists {}, but the Raft configuration does not",
-                                      NamesOf(revived)),
-              .steps = Say("run etcd 3.5.26 or a later 3.5 on every member first; those releases "
+  Cause cause{
+      .severity = SeverityOfObstacle(s),
+      .summary = BlocksUpgrade(s, "removed members would come back"),
+      .evidence = fmt::format("the database lists {}, but the Raft configuration does not",
+                              NamesOf(revived)),
+      .steps = Reconfigure(s,
+                           "run etcd 3.5.26 or a later 3.5 on every member first; those releases "
                            "delete the stale member records")};
   if (s.data.version < kEtcd36) return cause;
   cause.severity = Severity::kUpgradeRisk;
@@ -335,6 +339,11 @@ Detected QuotaExceeded(const Situation& s) {
     cause.steps = s.commands.start;
   }
   if (s.data.beyond_compaction.empty()) return cause;
+  // After an offline compaction, apply prints these steps itself.
+  if (!s.commands.leave_layer.empty() && cause.cure != Cure::kApply) {
+    cause.steps.push_back(Heading("unless you delete keys, raise the quota"));
+    Append(cause.steps, Reconfigure(s, "create the container again, with the higher quota"));
+  }
   if (cause.note.empty()) {
     cause.note = Say(s.data.beyond_compaction);
   } else {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "rescue/advice/causes/cures.h"
+#include "rescue/advice/causes/data_at_risk.h"
 
 namespace rescue::causes {
 

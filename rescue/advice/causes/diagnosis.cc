@@ -3,9 +3,11 @@
 #include <nlohmann/json.hpp>
 
 #include "rescue/advice/causes/cures.h"
+#include "rescue/advice/causes/data_at_risk.h"
 #include "rescue/advice/causes/describe.h"
 #include "rescue/advice/causes/detectors.h"
 #include "rescue/advice/causes/table.h"
+#include "rescue/common/base/step_guard.h"
 #include "rescue/common/base/step_list.h"
 
 namespace rescue::causes {
@@ -111,7 +113,8 @@ bool IsOutvoted(const Situation& s) {
          !s.WeighAgainst(*s.home).has_more.is_yes();
 }
 
-MemberReport MakeReport(const Situation& s, const std::vector<Cause>& causes) {
+MemberReport MakeReport(const Situation& s, const Steps& unguarded_rejoin,
+                        const std::vector<Cause>& causes) {
   const Data& data = s.data;
   MemberReport report;
   report.member = s.self.member;
@@ -163,16 +166,12 @@ MemberReport MakeReport(const Situation& s, const std::vector<Cause>& causes) {
   }
   report.apply = AfterSaving(s, ApplySteps(s));
   report.consents = data.repair.consents;
-  report.rejoin = s.commands.rejoin;
+  // compare may keep another copy than the one that has all of this member's data.
+  report.rejoin =
+      GuardData(unguarded_rejoin, {.has_nothing_of_its_own = !s.has_data() && IsDataSafe(s),
+                                   .set_aside = s.commands.set_aside});
+  report.untried = s.commands.untried;
   return report;
-}
-
-// Replacing this member loses nothing if it has no data, or if the cluster has all of it.
-bool IsDataSafe(const Situation& s) {
-  if (s.data.state == DataState::kEmpty) return true;
-  const etcd::Copy& own = s.data.summary;
-  return s.home != nullptr && !s.data.corruption.any() && own.unapplied_writes == 0 &&
-         HaveSameData(s.self, *s.home).is_yes() && s.self.hash->revision >= own.revision;
 }
 
 // Unlike rejoin, a distribution does not compare the old data with the cluster's first.
@@ -223,6 +222,10 @@ Diagnosis Diagnose(const Observations& observations) {
   if (observations.is_empty()) MentionOtherData(situation, diagnosis.causes.front());
   Cause& first = diagnosis.causes.front();
   Append(first.note, NoteGivenUpCopy(situation));
+  if (!situation.commands.leave_layer.empty() &&
+      !compat::Contains(first.steps, Destroys::kContainerLayer, &Step::destroys)) {
+    first.note.push_back({.sentence = std::string(kDataInLayer)});
+  }
   if (const std::string line = FindUnexplainedExit(situation, diagnosis.causes); !line.empty()) {
     first.evidence +=
         fmt::format("{}the last fatal log line: {}", first.evidence.empty() ? "" : "; ", line);
@@ -244,7 +247,7 @@ Diagnosis Diagnose(const Observations& observations) {
   // An emptied node may no longer know which member it was.
   const bool is_empty = situation.data.state == DataState::kEmpty;
   if (!situation.is_copy && (is_empty || !situation.self.member.peer_urls.empty())) {
-    diagnosis.report = MakeReport(situation, diagnosis.causes);
+    diagnosis.report = MakeReport(situation, observations.commands.rejoin, diagnosis.causes);
   }
   return diagnosis;
 }

@@ -57,6 +57,10 @@ struct Diagnosis {
   bool is_healthy() const { return first().cure == Cure::kNone; }
 };
 
+inline constexpr std::string_view kDataInLayer =
+    "the data is in the container's own layer, not on a volume: creating the container again "
+    "deletes it";
+
 Diagnosis Diagnose(const Observations& observations);
 
 // For a pod whose etcd was not seen running, and whose data was not found.

@@ -37,6 +37,7 @@ void ForEachOptionalField(Report& report, const auto& act) {
   act("target", report.target);
   act("addresses", report.addresses);
   act("outvoted", report.is_outvoted);
+  act("untried", report.untried);
 }
 
 json Encode(const auto& value) { return value; }
@@ -96,6 +97,10 @@ void Decode(const json& value, Step& step) {
   for (std::size_t number = 0; number < CountOf<Action>(); ++number) {
     const auto action = static_cast<Action>(number);
     if (value.at("action").get<std::string>() == Name(action)) step.action = action;
+  }
+  for (std::size_t number = 0; number < CountOf<Destroys>(); ++number) {
+    const auto destroys = static_cast<Destroys>(number);
+    if (value.value("destroys", "") == Name(destroys)) step.destroys = destroys;
   }
 }
 

@@ -37,6 +37,7 @@ struct MemberReport {
   Steps apply;                          // restores a backup if the data is not repairable
   std::vector<CommandOption> consents;  // the --accept options that the repair needs
   Steps rejoin;
+  Steps untried;  // as in Commands
 
   bool operator==(const MemberReport&) const = default;
 };

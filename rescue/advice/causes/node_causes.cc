@@ -11,10 +11,10 @@ using Kind = CertificateProblem::Kind;
 Steps CorrectAddress(const Situation& s) {
   const Configuration& configuration = s.configuration;
   if (!configuration.checks_own_address || configuration.is_address_set) {
-    return Say(
-        fmt::format("give the machine its old address again, or set the new address {}; then "
-                    "run this command again",
-                    InConfiguration(s)));
+    return Reconfigure(
+        s, fmt::format("give the machine its old address again, or set the new address {}; then "
+                       "run this command again",
+                       InConfiguration(s)));
   }
   Steps steps = {Heading("give the machine its old address again, or go on with the new one")};
   Append(steps, s.commands.start);
@@ -164,7 +164,10 @@ Detected NoVolume(const Situation& s) {
         .evidence = fmt::format("no hostPath volume {} covers --data-dir {}", InConfiguration(s),
                                 s.access.no_volume),
         .note = Say("if the container is running, save a snapshot before you change anything"),
-        .steps = Say("make --data-dir match the volume's mountPath " + InConfiguration(s))};
+        .steps = Reconfigure(s,
+                             "put a copy of etcd's current data on the volume, and only then make "
+                             "--data-dir match the volume's mountPath " +
+                                 InConfiguration(s))};
   }
   if (s.access.unmounted.empty() || s.responds()) return {};
   if (s.configuration.is_on_docker_volume && !s.is_copy) {
@@ -204,7 +207,7 @@ Detected ForceFlagLeft(const Situation& s) {
       .severity = blocks_start ? Severity::kOutage : Severity::kDegraded,
       .summary = fmt::format("etcd on {} will remove all other members at its next start.", s.name),
       .evidence = "--force-new-cluster is still set, and it takes effect at every start",
-      .steps = s.configuration.remove_force_flag};
+      .steps = Reconfigure(s, s.configuration.remove_force_flag.front().sentence)};
 }
 
 Detected DataLocked(const Situation& s) {
@@ -244,18 +247,19 @@ Detected WrongVersion(const Situation& s) {
   const bool is_too_new = are_known && installed > s.data.version + 1 &&
                           !s.log.last_fatal.empty() && !s.data.corruption.any();
   if (!is_too_old && !is_too_new && !s.Logs("wrong-version")) return {};
-  Cause cause{.summary = s.Failing("") + ": it has the wrong version for its data or its cluster.",
-              .steps = Say("install the etcd version that the other members run, and start it")};
+  Cause cause{
+      .summary = s.Failing("") + ": it has the wrong version for its data or its cluster.",
+      .steps = Reconfigure(s, "install the etcd version that the other members run, and start it")};
   if (s.data.version == 0 || installed == s.data.version) return cause;
   cause.evidence = "the data was written by " + Release(s.data.version);
   if (installed != 0) cause.evidence += ", and the node starts " + Release(installed);
   cause.note = Say(is_too_new ? "upgrade by one minor version at a time"
                               : "a downgrade has to be enabled first, with etcdctl downgrade");
-  cause.steps =
-      Say(s.configuration.is_generated
-              ? "install a release of the distribution that has " + Release(s.data.version)
-              : fmt::format("install {} again, or set that version {}; then start etcd",
-                            Release(s.data.version), InConfiguration(s)));
+  cause.steps = Reconfigure(
+      s, s.configuration.is_generated
+             ? "install a release of the distribution that has " + Release(s.data.version)
+             : fmt::format("install {} again, or set that version {}; then start etcd",
+                           Release(s.data.version), InConfiguration(s)));
   return cause;
 }
 
@@ -318,8 +322,8 @@ Detected CertificateMissing(const Situation& s) {
       .severity = s.serves ? Severity::kDegraded : Severity::kOutage,
       .summary = s.Failing("rejects new TLS connections") + ": a certificate file is missing.",
       .evidence = problem->text,
-      .steps =
-          Say("restore or reissue the missing file, or correct its path " + InConfiguration(s))};
+      .steps = Reconfigure(
+          s, "restore or reissue the missing file, or correct its path " + InConfiguration(s))};
 }
 
 Detected CertificateExpired(const Situation& s) {

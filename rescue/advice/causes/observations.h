@@ -286,8 +286,13 @@ struct Commands {
   bool is_etcdctl_portable = true;  // that command works on the other member's node
   Steps get_etcdctl;                // if the node has none installed
   Steps renew;                      // the certificates
-  Steps rejoin;                     // replaces this member in a cluster that has a leader
-  Steps save_first;                 // copies data that would be deleted with its pod or container
+  // Replaces this member in a cluster that has a leader. A Situation has these steps with the guard
+  // that its data needs, for which it may use `set_aside`.
+  Steps rejoin;
+  Steps set_aside;
+  Steps untried;      // says so if the distribution's steps were never run
+  Steps leave_layer;  // moves etcd's data from its container's own layer to a volume
+  Steps save_first;   // copies data that would be deleted with its pod or container
   Steps free_disk;
   Steps free_quota;  // for a cluster that has a leader
 };

@@ -1,5 +1,6 @@
 #include "rescue/advice/causes/situation.h"
 
+#include "rescue/advice/causes/data_at_risk.h"
 #include "rescue/advice/causes/table.h"
 
 namespace rescue::causes {
@@ -60,6 +61,7 @@ Situation::Situation(const Observations& observations)
   home = FindHome();
   for (const MemberState& other : others) GroupOf(other).push_back(other.member);
   better_copy = FindBetterCopy(*this, IsRejoinUnfinished(), home);
+  commands.rejoin = GuardReplacement(*this);
 }
 
 // --initial-cluster often lists members that were removed long ago, and their machines may have been

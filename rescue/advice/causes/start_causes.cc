@@ -72,12 +72,12 @@ Detected IgnoredLine(const Situation& s) {
 // For an error that only etcd's log shows.
 Cause RejectedSettings(const Situation& s) {
   const std::string& file = s.configuration.settings_file;
-  return {
-      .summary = s.Failing("") + ": it rejects its configuration.",
-      .evidence = s.log.last_fatal.empty() ? s.log.last_before_exit : s.log.last_fatal,
-      .note = IfAlreadyCorrected(s),
-      .steps = Say(fmt::format("correct that setting {}; then start etcd",
-                               file.empty() ? InConfiguration(s) : "in " + Printable(file, 200)))};
+  return {.summary = s.Failing("") + ": it rejects its configuration.",
+          .evidence = s.log.last_fatal.empty() ? s.log.last_before_exit : s.log.last_fatal,
+          .note = IfAlreadyCorrected(s),
+          .steps = Reconfigure(
+              s, fmt::format("correct that setting {}; then start etcd",
+                             file.empty() ? InConfiguration(s) : "in " + Printable(file, 200)))};
 }
 
 // Returns the variable that etcd has found beside the flag for the same setting, or an empty string.
@@ -101,8 +101,8 @@ Cause ConflictingVariable(const Situation& s, const std::string& variable) {
                                  flag, variable),
           .details = {"etcd 3.4 and later reject that, even if the two values are equal"},
           .note = IfAlreadyCorrected(s),
-          .steps = Say(fmt::format("keep only {}{}: remove {} {}; then start etcd", variable, place,
-                                   flag, InConfiguration(s)))};
+          .steps = Reconfigure(s, fmt::format("keep only {}{}: remove {} {}; then start etcd",
+                                              variable, place, flag, InConfiguration(s)))};
 }
 
 }  // namespace
@@ -142,17 +142,17 @@ Detected UnknownFlag(const Situation& s) {
   }
   const std::string flag = LoggedWord(s, "not defined: -", "abcdefghijklmnopqrstuvwxyz0123456789-");
   if (flag.empty()) {
-    return Cause{
-        .summary = s.Failing("") + ": it rejects its flags.",
-        .evidence = s.log.last_fatal,
-        .note = IfAlreadyCorrected(s),
-        .steps = Say(fmt::format("correct that setting {}; then start etcd", InConfiguration(s)))};
+    return Cause{.summary = s.Failing("") + ": it rejects its flags.",
+                 .evidence = s.log.last_fatal,
+                 .note = IfAlreadyCorrected(s),
+                 .steps = Reconfigure(s, fmt::format("correct that setting {}; then start etcd",
+                                                     InConfiguration(s)))};
   }
   return Cause{.summary = fmt::format("{}: this etcd has no flag --{}.", s.Failing(""), flag),
                .details = {"an upgrade may have removed or renamed the flag"},
                .note = IfAlreadyCorrected(s),
-               .steps = Say(fmt::format("remove or correct --{} {}; then start etcd", flag,
-                                        InConfiguration(s)))};
+               .steps = Reconfigure(s, fmt::format("remove or correct --{} {}; then start etcd",
+                                                   flag, InConfiguration(s)))};
 }
 
 Detected AddressInUse(const Situation& s) {

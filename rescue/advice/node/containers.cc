@@ -164,6 +164,29 @@ class Containers {
     return After(said.data_directory, said.manifest->mounts.front().host_path).has_value();
   }
 
+  // `root` is where the container's files are put together while it runs.
+  std::vector<LayerDirectory> FindLayerDirectories(const Said& said,
+                                                   const std::string& root) const {
+    const Manifest& etcd = *said.manifest;
+    const std::string layer = ParentPath(root) + "/diff";
+    const bool is_overlay = LastName(root) == "merged" && files_.Find(layer);
+    std::vector<LayerDirectory> found;
+    for (const auto& [path, suffix] :
+         {std::pair(etcd.data_dir, ""), std::pair(etcd.wal_dir, "-wal")}) {
+      if (path.empty() || FindMount(etcd, path) != &etcd.mounts.front()) continue;
+      if (!found.empty() && After(path, found.front().container_path)) continue;
+      const std::string source = is_overlay ? NormalPath(layer + path) : "";
+      if (is_overlay && !files_.Find(source)) continue;  // etcd has never started.
+      const std::string name =
+          fmt::format("/var/lib/etcd-volumes/{}{}", LastName(said.host.container.value), suffix);
+      std::string volume = name;
+      for (int number = 2; files_.Find(volume); ++number)
+        volume = fmt::format("{}-{}", name, number);
+      found.push_back({NormalPath(path), source, volume});
+    }
+    return found;
+  }
+
   // With --rm, a container's own layer and its anonymous volumes are deleted when it exits.
   static void NoteRemoval(Said& said) {
     constexpr std::size_t kAnonymousNameLength = 64;
@@ -235,6 +258,7 @@ class Containers {
     FollowConfigFile(files_, said);
     if (etcd.data_dir.empty()) etcd.data_dir = UsualDirectory(etcd);
     FollowMounts(said);
+    said.host.in_layer = FindLayerDirectories(said, root);
     said.is_started_first = !runs && said.data_directory.starts_with(root);
     // A client may have been given the same variables, but not the volume.
     if (is_script && IsInOwnLayer(said) && !files_.Find(said.data_directory + "/member")) {

@@ -142,5 +142,34 @@ TEST_CASE("WithAutoRemoveOnlyANamedVolumeOutlivesTheContainer") {
   CHECK(StopCommand(host).shell == "copy && (docker stop store)");
 }
 
+TEST_CASE("DirectoriesOutsideOfVolumesAreInTheContainersLayer") {
+  const testing::Volume volume;
+  const auto in_layer = [&](std::string_view flags) {
+    volume.Add("var/lib/docker/containers/0a/config.v2.json",
+               fmt::format(R"({{"Name":"/store","Path":"etcd","Args":[{}],"Config":{{"Env":[]}},
+                   "MountPoints":{{"m":{{"Name":"v","Destination":"/volume"}}}}}})",
+                           flags));
+    return ReadOnlyContainer(volume).host.in_layer;
+  };
+  using Directories = std::vector<LayerDirectory>;
+  CHECK(in_layer(R"("--data-dir=/volume/data")").empty());
+  // With containerd's store, the files of a stopped container cannot be seen.
+  CHECK(in_layer(R"("--data-dir=/data")") ==
+        Directories{{"/data", "", "/var/lib/etcd-volumes/store"}});
+  CHECK(in_layer(R"("--data-dir=/volume","--wal-dir=/wal")") ==
+        Directories{{"/wal", "", "/var/lib/etcd-volumes/store-wal"}});
+  CHECK(in_layer(R"("--data-dir=/data","--wal-dir=/data/wal")").size() == 1);
+
+  volume.Add("var/lib/docker/image/overlay2/layerdb/mounts/0a/mount-id", "1b");
+  volume.Add("var/lib/docker/overlay2/1b/diff/data/member/snap/db", "");
+  volume.Add("var/lib/etcd-volumes/store/member/snap/db", "");
+  CHECK(in_layer(R"("--data-dir=/data")") ==
+        Directories{
+            {"/data", "/var/lib/docker/overlay2/1b/diff/data", "/var/lib/etcd-volumes/store-2"}});
+  CHECK(in_layer(R"("--data-dir=/never-created")").empty());
+  // A restart keeps the layer, so apply needs no copy.
+  CHECK(ReadOnlyContainer(volume).host.ephemeral_storage.empty());
+}
+
 }  // namespace
 }  // namespace rescue::node

@@ -1,5 +1,6 @@
 // The columns of the node table that describe a distribution beyond its paths and commands.
 #include "rescue/advice/node/address.h"
+#include "rescue/advice/node/node_commands.h"
 #include "rescue/advice/node/volume_testing.h"
 
 namespace rescue::node {
@@ -66,6 +67,20 @@ TEST_CASE("TheArgumentsOfMicroK8sUseTheVariablesOfItsSnap") {
       {{"var/snap/microk8s/current/args/etcd", "--data-dir=${SNAP_COMMON}/other\n"}});
   CHECK(layout.host.kind->name == "microk8s");
   CHECK(layout.data_directory == "var/snap/microk8s/common/other");
+}
+
+TEST_CASE("TheResetOfK3sHasTheUnitsOptionsButNoSecret") {
+  const Layout layout = LayoutWithoutData(
+      {{kK3sUnit.first,
+        "[Service]\nExecStart=/usr/local/bin/k3s server '--node-ip' '10.0.0.5' --server "
+        "https://10.0.0.1:6443 -t hidden --agent-token=hidden --etcd-s3-secret-key hidden "
+        "--kube-apiserver-arg oidc-client-secret=hidden --secrets-encryption "
+        "'--node-label=a=(b c)' --data-dir=/big\n"}});
+  const std::string steps = TextOf(StepsFor(layout.host, layout.host.kind->procedures.first_start));
+  INFO(steps);
+  CHECK(
+      steps.contains("k3s server --data-dir=/big --node-ip 10.0.0.5 --secrets-encryption "
+                     "'--node-label=a=(b c)' --cluster-reset "));
 }
 
 }  // namespace

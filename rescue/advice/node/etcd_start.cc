@@ -303,6 +303,7 @@ Node ReadDistribution(const NodeFiles& files, const NodeKind& kind) {
   const ProgramSettings told(files, host);
   const std::string source = fmt::format("the settings of {}", LastName(host.unit.value));
   if (!told.Config().empty()) host.settings = {told.Config(), source};
+  host.unit_options = told.OptionsForReset();
   if (const std::string moved = told.Find(home.flag, home.letter, home.variable); !moved.empty()) {
     TakeHome(host, {NormalPath(moved), source});
   } else if (files.Find(home.usual)) {
@@ -340,6 +341,8 @@ Said ReadEtcd(const NodeFiles& files, const Node& host) {
       said = std::move(one);
       said.host.runtime = container.runtime;
       said.host.container = container.container;
+      said.host.ephemeral_storage = container.ephemeral_storage;
+      said.host.in_layer = container.in_layer;
     }
   } else if (!said.manifest && kind.form == ManifestForm::kPod) {
     ReadPod(files, kind, said);

@@ -36,13 +36,29 @@ std::vector<Lookup> ClusterLookups() {
 
 // Only their own restore makes K3s and RKE2 replace server/tls and server/cred with what is stored in
 // etcd (pkg/cluster/bootstrap.go). It gets a snapshot of our result, which has the revision bump.
-Steps OwnRestore(const char* command) {
+Steps OwnRestore(const char* reset) {
   return {
       Heading("restore the cluster's certificates too, or the server exits, or creates new CAs "
               "that no agent trusts"),
       At("in {usual_settings}", Sentence("set `token` to the content of {usual_home}/server/token "
-                                         "on the old server, and remove `server`")),
-      Here(command)};
+                                         "on the old server, and remove `server`; do the same in "
+                                         "any drop-in, unit or environment file that sets them")),
+      Here("etcd-rescue snapshot save {usual_home}/server/db/etcd --out "
+           "{usual_home}/server/db/restored.db"),
+      Here(Explained("the reset does not read the unit, so add any of its options that are "
+                     "missing here, except --server",
+                     reset))};
+}
+
+// Nothing is moved unless the archive has the certificates.
+Step TakeK0sCertificates() {
+  return Destroying(
+      Destroys::kNewDirectory,
+      Here(Explained("unless {usual_home}/pki is this cluster's, take it from the archive of `k0s "
+                     "backup`, or k0s creates new CAs that no client trusts",
+                     "tar -tzf {archive} pki/ca.crt && "
+                     "(test ! -e {home}/pki || mv {home}/pki /root/pki-$(date +%s)) && "
+                     "mkdir {home}/pki && tar -xzf {archive} -C {home} pki")));
 }
 
 void Inherit(const KindLayout& family, KindLayout& row) {
@@ -84,8 +100,9 @@ void Inherit(const KindProcedures& family, KindProcedures& row) {
         &KindProcedures::edited_in}) {
     if ((row.*text).empty()) row.*text = family.*text;
   }
-  for (const auto steps : {&KindProcedures::first_start, &KindProcedures::restart,
-                           &KindProcedures::renew, &KindProcedures::others}) {
+  for (const auto steps :
+       {&KindProcedures::first_start, &KindProcedures::restart, &KindProcedures::renew,
+        &KindProcedures::others, &KindProcedures::set_aside}) {
     if ((row.*steps).empty()) row.*steps = family.*steps;
   }
 }
@@ -127,21 +144,23 @@ NodeKind UnitFamily() {
            .unit = "etcd",
            .supervisor = Supervisor::kSystemd},
           {.stop = "systemctl stop {unit}",
-           .is_stopped = "systemctl is-active {usual_unit} prints inactive",
+           .is_stopped = kUnitIsStopped,
            .start = "systemctl start {usual_unit}"}};
 }
 
 NodeKind ClusterApiFamily() {
   return {{},
           {// A paused cluster deletes nothing yet.
-           .others = {At("in the management cluster",
-                         Sentence("kubectl -n {namespace} delete machine --wait=false, naming the "
-                                  "Machines of all lost nodes in one command")),
+           .others = {DeleteMachine(
+                          "in the management cluster",
+                          Sentence("kubectl -n {namespace} delete machine --wait=false, naming the "
+                                   "Machines of all lost nodes in one command")),
                       InLine("then", kResumeCluster),
                       Sentence("Cluster API then creates new machines, one at a time")},
            .manager = {.name = "Cluster API",
-                       .replace = {At("in the management cluster",
-                                      Command("kubectl -n {namespace} delete machine {machine}"))}},
+                       .replace = {DeleteMachine(
+                           "in the management cluster",
+                           Command("kubectl -n {namespace} delete machine {machine}"))}},
            .undone_by = "Cluster API may also replace this machine while the cluster is unhealthy",
            .hold_back = kPauseCluster,
            .resume = kResumeCluster,
@@ -153,10 +172,11 @@ NodeKind RancherFamily() {
   return {
       {},
       {.others = {At("in the Rancher management cluster", Command(kResumeCluster)),
-                  At("in Rancher",
-                     Sentence("delete the machines of all lost nodes; Rancher creates new ones"))},
+                  DeleteMachine(
+                      "in Rancher",
+                      Sentence("delete the machines of all lost nodes; Rancher creates new ones"))},
        .manager = {.name = "Rancher",
-                   .replace = {At(
+                   .replace = {DeleteMachine(
                        "in Rancher",
                        Sentence("delete the machine of {node}; Rancher creates a new one"))}},
        .undone_by = "Rancher may also replace this machine while the cluster is unhealthy",
@@ -188,11 +208,10 @@ NodeKind K3sFamily() {
        .checks_own_address = true,
        .keys_read_first = "/bootstrap/"},
       {.stop = "systemctl stop {unit}",
-       .is_stopped = "systemctl is-active {usual_unit} prints inactive",
+       .is_stopped = kUnitIsStopped,
        .start = "systemctl start {usual_unit}",
        .first_start = OwnRestore(
-           "etcd-rescue snapshot save {usual_home}/server/db/etcd --out "
-           "{usual_home}/server/db/restored.db && k3s server{home_option} --cluster-reset "
+           "k3s server{home_option}{unit_options} --cluster-reset "
            "--cluster-reset-restore-path={usual_home}/server/db/restored.db --etcd-s3=false"),
        .renew = {At("on each server", Command("systemctl restart {unit}"))},
        // A server that still runs would join by itself as soon as its node is deleted.
@@ -242,8 +261,7 @@ NodeKind Rke2Family() {
        .is_stopped = "pgrep -x etcd prints nothing",
        .start = "systemctl start {usual_unit}",
        .first_start = OwnRestore(
-           "etcd-rescue snapshot save {usual_home}/server/db/etcd --out "
-           "{usual_home}/server/db/restored.db && rke2 server{home_option} --cluster-reset "
+           "rke2 server{home_option}{unit_options} --cluster-reset "
            "--cluster-reset-restore-path={usual_home}/server/db/restored.db --etcd-s3=false"),
        .renew = {At("on each server", Command("systemctl restart {unit}"))},
        .others = {There("systemctl stop {unit}; {stop_script}; mv "
@@ -271,16 +289,23 @@ NodeKind Rke2Family() {
        .edited_in = "{usual_settings}"}};
 }
 
-NodeKind K0sFamily() {
-  const Step reset = There("k0s stop; k0s reset{home_option}");
+NodeKind K0sFamily(const char* show_service, const char* start) {
+  const Steps reset = {
+      There(Explained("note the controller's flags, because the reset deletes its service",
+                      show_service)),
+      Destroying(Destroys::kDataDirectory, There("k0s stop; k0s reset{home_option}")),
+      ConfirmReset()};
   const Steps join = {
       Here("k0s token create --role=controller"),
       There(Sentence("save the printed token in a file named token, and check that "
                      "port 2380 of {here} is reachable (before k0s 1.35.5 a new "
                      "member votes at once, so writes fail until it is running)")),
       There(Sentence("k0s install controller{home_option} --token-file token, with its previous "
-                     "flags (such as --enable-worker); k0s start"))};
-  const auto then_join = [&](Steps steps) {
+                     "flags (such as --enable-worker)")),
+      There(start)};
+  const auto reset_and_join = [&](Steps between) {
+    Steps steps = reset;
+    Append(steps, std::move(between));
     Append(steps, join);
     return steps;
   };
@@ -298,16 +323,24 @@ NodeKind K0sFamily() {
        .tls = TlsIn("/var/lib/k0s/pki/etcd", {"ca", "server"}, {"ca", "peer"}),
        .log = {.format = LogFormat::kShared}},
       {.stop = "systemctl stop {unit}",
-       .is_stopped = "systemctl is-active {usual_unit} prints inactive",
-       .start = "systemctl start {usual_unit}",
+       .is_stopped = kUnitIsStopped,
+       .start = start,
+       .first_start =
+           {TakeK0sCertificates(),
+            Here(Sentence("if it has no service yet: k0s install controller{home_option}, with the "
+                          "old controller's flags and the archive's k0s.yaml"))},
        .renew = {At("on each controller", Command("systemctl restart {unit}"))},
-       .others = then_join({reset, ConfirmReset()}),
+       .others = reset_and_join({}),
        .manager = {.name = "k0s",
-                   .replace = then_join(
-                       {reset, ConfirmReset(), Here("k0s etcd leave --peer-address {address}"),
+                   .replace = reset_and_join(
+                       {Here("k0s etcd leave --peer-address {address}"),
                         Here(Sentence("if it reports that the peer is not found, the member has "
                                       "already been removed"))})},
-       .lookups = {{"address", "k0s etcd member-list"}},
+       // The reset deletes all of k0s' directory, and so also the copies beside etcd's data.
+       .set_aside = {There("k0s stop; d=/root/k0s-$(date +%s); mkdir -m 700 $d && "
+                           "cp -a {home}/etcd* $d")},
+       .lookups = {{"address", "k0s etcd member-list"},
+                   {"archive", "find / -xdev -name 'k0s_backup*.tar.gz'"}},
        .etcdctl =
            {.program = "etcdctl",
             .tls = "--cacert={usual_home}/pki/etcd/ca.crt --cert={usual_home}/pki/etcd/server.crt "
@@ -326,12 +359,17 @@ NodeKind SetFamily() {
            .start = kRunOnlySurvivor,
            .others = {Command("kubectl -n {namespace} exec {survivor} -- etcdctl member add {name} "
                               "--peer-urls={url}"),
-                      Command(kDeleteClaim),
+                      DeleteClaim(),
                       Sentence("then patch `replicas` and `ordinals.start` again so that the new "
                                "member's pod also runs, with --initial-cluster-state=existing"),
                       // In a cluster without writes, etcd 3.6 waits for a Raft entry.
                       Explained("if the new member logs \"too many requests\"",
                                 "kubectl -n {namespace} exec {survivor} -- etcdctl alarm list")},
+           .set_aside = {Explained(
+               "keep the old data, so that deleting a claim does not delete its volume",
+               "kubectl -n {namespace} get pvc {template}-{lost_pods} -o jsonpath='{..volumeName}' "
+               "| xargs -r kubectl patch pv -p "
+               R"('{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}')")},
            .lookups = {{"name", "kubectl -n {namespace} get pvc"}}}};
 }
 
@@ -351,14 +389,16 @@ NodeKind KopsFamily() {
        .is_stopped = "this cluster's etcd has exited",
        .start = "mv /root/etcd-{cluster}*.manifest /etc/kubernetes/manifests/",
        .others = {There(
-           Sentence("start the machine with new, empty etcd volumes; it joins automatically"))},
+           Sentence("start the machine with new etcd volumes; it joins automatically"))},
        .manager = {.name = "the etcd-manager of kOps",
-                   .replace = {At("in the cloud",
-                                  Sentence("replace this machine and its etcd volumes with "
-                                           "empty ones; the new machine joins automatically"))}},
+                   .replace = {DeleteMachine(
+                       "in the cloud",
+                       Sentence("replace this machine and its etcd volumes with "
+                                "empty ones; the new machine joins automatically"))}},
+       .set_aside = {At("in the cloud", Sentence("take snapshots of this machine's etcd volumes"))},
        .undone_by = "if the volumes of an old control plane node are attached again, that node can "
-                    "revert the "
-                    "rescue: first delete the etcd volumes of all lost nodes in the cloud",
+                    "revert the rescue: first take snapshots of the etcd volumes of all lost nodes "
+                    "in the cloud, and then delete the volumes",
        .lookups = {{"cluster", "find /etc/kubernetes/manifests /root -name 'etcd-*.manifest'"}},
        .etcdctl = {.program = "etcdctl",
                    .tls = "--cacert=/srv/kubernetes/kube-apiserver/etcd-ca.crt "

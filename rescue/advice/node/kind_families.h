@@ -20,7 +20,12 @@ inline constexpr std::string_view kRecoverPlaybook =
 inline constexpr const char* kRunOnlySurvivor =
     "kubectl -n {namespace} patch statefulset {statefulset} --type=merge -p "
     R"('{"spec":{"replicas":1,"ordinals":{"start":{n}}}}')";
-inline constexpr const char* kDeleteClaim = "kubectl -n {namespace} delete pvc {template}-{pod}";
+// The directory may be a mount point, and a new machine has none.
+inline constexpr const char* kCopyDataToRoot =
+    "test ! -e {data_directory} || cp -a {data_directory} /root/etcd-$(date +%s)";
+// systemd reports "failed" for a service that exits with an error while it is stopped.
+inline constexpr const char* kUnitIsStopped =
+    "systemctl is-active {usual_unit} prints inactive or failed";
 
 // The pods of a StatefulSet have no other restart policy than Always.
 inline constexpr Supervision kRestartedPod = {.restarts = Fact::Yes()};
@@ -55,6 +60,15 @@ inline Step Here(const char* command) { return Here(Command(command)); }
 inline Step There(Step step) { return Placed(StepPlace::There(), std::move(step)); }
 inline Step There(const char* command) { return There(Command(command)); }
 
+inline Step Destroying(Destroys what, Step step) {
+  step.destroys = what;
+  return step;
+}
+
+inline Step DeleteMachine(const char* place, Step step) {
+  return Destroying(Destroys::kMachine, At(place, std::move(step)));
+}
+
 // Marks a step that deletes the Node {name} or {node}. It is not printed if that name is unknown.
 inline Step DeletesNode(Step step) {
   step.action = Action::kRemoveMember;
@@ -65,9 +79,21 @@ inline Step DeletesNode(Step step) {
 // next start would bring up the old cluster again.
 inline Step ConfirmReset() { return There(ConfirmStep(Expectation::kNoData)); }
 
+inline Step DeleteClaim() {
+  return Destroying(Destroys::kVolume,
+                    Command("kubectl -n {namespace} delete pvc {template}-{pod}"));
+}
+
+inline Step DeleteLostClaims() {
+  return Destroying(Destroys::kVolume,
+                    InLine("delete the volumes of the lost members",
+                           "kubectl -n {namespace} delete pvc {template}-{lost_pods}"));
+}
+
 // The claim is deleted only once its pod is gone.
 inline Steps DeleteClaimAndPod() {
-  return {Command("kubectl -n {namespace} delete pvc {template}-{pod} --wait=false"),
+  return {Destroying(Destroys::kVolume,
+                     Command("kubectl -n {namespace} delete pvc {template}-{pod} --wait=false")),
           Command("kubectl -n {namespace} delete pod {pod}")};
 }
 
@@ -88,7 +114,8 @@ NodeKind ClusterApiFamily();
 NodeKind RancherFamily();
 NodeKind K3sFamily();
 NodeKind Rke2Family();
-NodeKind K0sFamily();
+// `show_service` prints the service with its flags, and `start` starts it.
+NodeKind K0sFamily(const char* show_service, const char* start);
 NodeKind SetFamily();
 NodeKind KopsFamily();
 

@@ -52,7 +52,8 @@ struct KindProcedures {
   Steps unlock = {};
   // Set if the node has no login: how to get a shell for the commands that are typed on it.
   std::string_view shell = {};
-  // On a machine that was no node yet, with data that came from a backup.
+  Steps before_start = {};
+  // On a machine that was no node yet, with data that came from a backup, whose file is {archive}.
   Steps first_start = {};
   // Restarts Kubernetes' own programs.
   Steps restart = {};
@@ -62,6 +63,9 @@ struct KindProcedures {
   // How another member comes back. "Here" is the survivor, and "there" is that member's node.
   Steps others = {};
   Manager manager = {};
+  // Keeps a member's data outside of what the other steps destroy (Step::destroys). Empty if the
+  // platform has no place for it.
+  Steps set_aside = {};
   // What would undo the rescue, in a sentence, and the command that holds it back until all members
   // are there again (empty: none is needed).
   std::string_view undone_by = {};

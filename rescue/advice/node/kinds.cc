@@ -18,6 +18,11 @@ constexpr const char* kResumeKubermatic =
 constexpr const char* kResumeK3k =
     "kubectl -n {controller_namespace} scale deployment {controller} --replicas=1";
 
+// If the node can be reached, it deletes its own data.
+Step RemoveCanonicalNode() {
+  return Destroying(Destroys::kDataDirectory, Here("k8s remove-node --force {name}"));
+}
+
 // The first that fits counts. tests/NODES.md names each row's source, or the case that ran it.
 std::vector<NodeKind> MakeKinds() {
   return {
@@ -46,17 +51,20 @@ std::vector<NodeKind> MakeKinds() {
                       "run these commands only if this node was not rebooted, using emergency SSH",
                       "crictl stop $(crictl ps -q --name '^kube-'); systemctl restart kubelet")},
              .others = {Heading("only after kubectl works again"),
-                        At("in the cloud", Sentence("delete the VM and the state disk of {name}")),
+                        DeleteMachine("in the cloud",
+                                      Sentence("delete the VM and the state disk of {name}")),
                         DeletesNode(Command("kubectl delete node {name}")),
                         At("in the cloud",
                            Sentence("add one control-plane VM; it joins automatically"))},
              .manager =
                  {.name = "Constellation",
-                  .replace = {At("in the cloud",
-                                 Sentence("delete the VM and the state disk of {name}")),
+                  .replace = {DeleteMachine("in the cloud",
+                                            Sentence("delete the VM and the state disk of {name}")),
                               Command("kubectl delete node {name}"),
                               At("in the cloud",
-                                 Sentence("add one control-plane VM; it joins automatically"))}}}}),
+                                 Sentence("add one control-plane VM; it joins automatically"))}},
+             .set_aside = {At("in the cloud",
+                              Sentence("take a snapshot of the state disk of {name}"))}}}),
       {{.name = "talos",
         .data_directory = "/var/lib/etcd",
         .signs = {"/var/system/overlays", "PARTLABEL=ETCD"},
@@ -68,8 +76,9 @@ std::vector<NodeKind> MakeKinds() {
        {.stop = "talosctl reboot, then rescue the disk offline; or let etcd-rescue apply kill etcd",
         .is_stopped = "the node is down",
         .start_note = "nothing to do; Talos starts etcd automatically",
-        .others = {Command("talosctl -n {address} reset --graceful=false --reboot "
-                           "--system-labels-to-wipe EPHEMERAL"),
+        .others = {Destroying(Destroys::kMachine,
+                              Command("talosctl -n {address} reset --graceful=false --reboot "
+                                      "--system-labels-to-wipe EPHEMERAL")),
                    Sentence(
                        "if etcd has its own volume (Talos 1.14 and later), use ETCD instead of "
                        "EPHEMERAL")},
@@ -77,6 +86,7 @@ std::vector<NodeKind> MakeKinds() {
                     .replace = {InLine("if talosctl etcd members still lists it",
                                        "talosctl -n {here} etcd remove-member {member_id}")},
                     .continues_with_others = true},
+        .set_aside = {Command("talosctl -n {address} cp /var/lib/etcd etcd-{address}-$(date +%s)")},
         .lookups = {{"address", "talosctl get members"}},
         .etcdctl = {.program = "talosctl -n {address} etcd", .told = Told::kByRow},
         .compacts = false,
@@ -109,16 +119,25 @@ std::vector<NodeKind> MakeKinds() {
         .stopped_manifests = "/root",
         .is_stopped = kPodIsStopped,
         .start = kMoveManifestBack,
-        .others =
-            {There(Sentence("boot the machine; it joins automatically")),
-             Here(InLine("if the machine is lost",
-                         "oc delete machine -n openshift-machine-api {machine}")),
-             DeletesNode(Here(Sentence(
-                 "without the Machine API: oc delete node {name}, then reinstall the node")))},
+        .others = {There(Sentence("boot the machine; it joins automatically")),
+                   Destroying(Destroys::kLostMachine,
+                              Here(InLine("if the machine is lost",
+                                          "oc delete machine -n openshift-machine-api {machine}"))),
+                   Destroying(
+                       Destroys::kLostMachine,
+                       DeletesNode(Here(Sentence("without the Machine API: if it is lost, oc "
+                                                 "delete node {name}, then reinstall the node"))))},
         .manager = {.name = "OpenShift's etcd operator",
-                    .replace = {Command("oc delete machine -n openshift-machine-api {machine}"),
+                    .replace = {Destroying(
+                                    Destroys::kMachine,
+                                    Command(
+                                        "oc delete machine -n openshift-machine-api {machine}")),
                                 Sentence("without the Machine API: follow \"Replacing an unhealthy "
                                          "etcd member\" in OpenShift's documentation")}},
+        // The pod's start script moves old data to /var/lib/etcd-backup, or below /var/lib/etcd.
+        .set_aside = {At("on your workstation",
+                         Command("(umask 077; ssh core@{name} sudo tar -cz /var/lib/etcd\\* > "
+                                 "etcd-{name}-$(date +%s).tgz)"))},
         .undone_by = "if an old control plane node is still running, the etcd pod on this node "
                      "queries it at startup and may move the rescued data aside",
         .hold_back = "ssh core@{name} sudo systemctl poweroff",
@@ -143,9 +162,10 @@ std::vector<NodeKind> MakeKinds() {
        {.stop = "docker stop etcd",
         .is_stopped = "docker ps does not list etcd",
         .start = "docker start etcd",
-        .others = {Sentence("take {name} out of cluster.yml, then run rke up"),
-                   There("docker stop etcd; mv {data_directory} /root/etcd-$(date +%s)"),
-                   ConfirmReset(), Sentence("add the node to cluster.yml again, then run rke up")},
+        // RKE cleans up a node that is taken out, so its data is moved first.
+        .others = {There("docker stop etcd; mv {data_directory} /root/etcd-$(date +%s)"),
+                   ConfirmReset(), Sentence("take {name} out of cluster.yml, then run rke up"),
+                   Sentence("add the node to cluster.yml again, then run rke up")},
         .manager = {.name = "RKE", .continues_with_others = true},
         .etcdctl = {.exec = "docker exec",
                     .program = "etcd etcdctl",
@@ -168,7 +188,9 @@ std::vector<NodeKind> MakeKinds() {
                  Here("v=$(/opt/bin/etcd --version | sed -n 's/^etcd Version: //p')"),
                  Here("echo \"etcdadm download --version $v && etcdadm join https://{here}:2379 "
                       "--version $v\""),
-                 There(Sentence("run the join command that the previous step prints"))},
+                 Destroying(Destroys::kDataDirectory,
+                            There(Sentence("run the join command that echo has printed")))},
+            .set_aside = {There(kCopyDataToRoot)},
             .undone_by = "do not run etcdadm init or etcdadm reset on this node: both delete this "
                          "data directory",
             .etcdctl = {.program = "/opt/bin/etcdctl.sh",
@@ -196,12 +218,13 @@ std::vector<NodeKind> MakeKinds() {
                            .has_fixed_names = true}}),
       With(PodFamily(),
            With(ClusterApiFamily(), {{.name = "cluster-api", .signs = {"/run/cluster-api"}}})),
-      With(PodFamily(), {{.name = "minikube",
-                          .data_directory = "/var/lib/minikube/etcd",
-                          .signs = {"/var/lib/minikube/certs"}},
-                         {.others = {DeletesNode(At("on the minikube host",
-                                                    Command("minikube node delete {name}"))),
-                                     InLine("then", "minikube node add --control-plane")}}}),
+      With(PodFamily(),
+           {{.name = "minikube",
+             .data_directory = "/var/lib/minikube/etcd",
+             .signs = {"/var/lib/minikube/certs"}},
+            {.others = {DeletesNode(DeleteMachine("on the minikube host",
+                                                  Command("minikube node delete {name}"))),
+                        InLine("then", "minikube node add --control-plane")}}}),
       With(
           PodFamily(),
           {{.name = "kubeadm",
@@ -215,13 +238,15 @@ std::vector<NodeKind> MakeKinds() {
                 "kubeadm init --config FILE --ignore-preflight-errors=DirAvailable--var-lib-etcd")},
             // For a minute after the loss its Node is still Ready, and whoever joins under that name is
             // refused.
-            .others = {There("kubeadm reset -f"), ConfirmReset(),
+            .others = {Destroying(Destroys::kDataDirectory, There("kubeadm reset -f")),
+                       ConfirmReset(),
                        DeletesNode(Here(
                            "kubectl --kubeconfig=/etc/kubernetes/admin.conf delete node {name} "
                            "--ignore-not-found")),
                        Here("k=$(kubeadm init phase upload-certs --upload-certs | tail -1)"),
                        Here("kubeadm token create --print-join-command --certificate-key $k"),
-                       There(Sentence("run the join command that the previous step prints"))}}}),
+                       There(Sentence("run the join command that the previous step prints"))},
+            .set_aside = {There(kCopyDataToRoot)}}}),
       // Nothing of Kubernetes is there, and nothing says how etcd is started.
       {{.name = "plain", .data_directory = "/var/lib/etcd"}},
       // What people start with Docker or Podman.
@@ -291,17 +316,18 @@ std::vector<NodeKind> MakeKinds() {
                                    .signs = {"/etc/rancher/rke2/config.yaml.d/50-rancher.yaml"}}})),
       With(Rke2Family(), {{.name = "rke2"}}),
       // Alpine.
-      With(K0sFamily(),
+      With(K0sFamily("cat /etc/init.d/k0scontroller", "k0s start"),
            {{.name = "k0s-openrc",
              .signs = {"/etc/init.d/k0scontroller"},
              .unit = "/etc/init.d/k0scontroller",
              .supervisor = Supervisor::kOpenRc,
-             .log = {.format = LogFormat::kShared, .file = "/var/log/k0scontroller.err"}},
+             .log = {.format = LogFormat::kShared, .file = "/var/log/k0s.log"}},
             {.stop = "k0s stop",
              .is_stopped = "k0s status reports that k0s is not running",
-             .start = "k0s start",
              .renew = {At("on each controller", Command("k0s stop; k0s start"))}}}),
-      With(K0sFamily(), {{.name = "k0s"}}),
+      // `k0s start` refuses a unit that has failed, as it does if it is stopped while etcd is down.
+      With(K0sFamily("systemctl cat {usual_unit}", "systemctl start {usual_unit}"),
+           {{.name = "k0s"}}),
       // Only without the add-on ha-cluster, which replaces etcd with dqlite. It has one member.
       {{.name = "microk8s",
         .data_directory = "/var/snap/microk8s/common/var/run/etcd",
@@ -328,25 +354,29 @@ std::vector<NodeKind> MakeKinds() {
         .is_stopped = "snap services k8s.etcd shows inactive",
         .start = "snap start k8s.etcd",
         .renew = {At("on each control plane node", Command("k8s refresh-certs --expires-in 1y"))},
-        .others = {Here("snap stop k8s"),
-                   Here("/snap/k8s/current/bin/k8sd cluster-recover "
-                        "--state-dir=/var/snap/k8s/common/var/lib/k8sd/state"),
-                   Here("snap start k8s"), DeletesNode(Here("k8s remove-node --force {name}")),
-                   Here("snap list k8s"),
-                   There(Sentence("snap remove --purge k8s; snap install k8s --classic "
-                                  "--channel=TRACKING, with the channel that snap list shows")),
-                   ConfirmReset(), Here("k8s get-join-token {name}"),
-                   There(
-                       Sentence("k8s join-cluster with the token that the previous step prints"))},
+        .others =
+            {Here("snap stop k8s"),
+             Here("/snap/k8s/current/bin/k8sd cluster-recover "
+                  "--state-dir=/var/snap/k8s/common/var/lib/k8sd/state"),
+             Here("snap start k8s"), DeletesNode(RemoveCanonicalNode()), Here("snap list k8s"),
+             Destroying(
+                 Destroys::kDataDirectory,
+                 There(Sentence("snap remove --purge k8s; snap install k8s --classic "
+                                "--channel=TRACKING, with the channel that snap list shows"))),
+             ConfirmReset(), Here("k8s get-join-token {name}"),
+             There(Sentence("k8s join-cluster with the token that the previous step prints"))},
         .manager =
             {.name = "k8sd",
              .replace =
-                 {Here("k8s remove-node --force {name}"),
-                  There(Sentence(
-                      "snap remove --purge k8s, then install it again from the same channel")),
+                 {RemoveCanonicalNode(),
+                  Destroying(
+                      Destroys::kDataDirectory,
+                      There(Sentence(
+                          "snap remove --purge k8s, then install it again from the same channel"))),
                   ConfirmReset(), Here("k8s get-join-token {name}"),
                   There(
                       Sentence("k8s join-cluster with the token that the previous step prints"))}},
+        .set_aside = {There("snap stop k8s.etcd"), There(kCopyDataToRoot)},
         .etcdctl = {.program = "etcdctl",
                     .endpoint = "https://127.0.0.1:2379",
                     .tls = "--cacert=/var/snap/k8s/common/var/lib/etcd/ca.crt "
@@ -364,14 +394,15 @@ std::vector<NodeKind> MakeKinds() {
         .is_stopped = "snap services etcd shows inactive",
         .start = "snap start etcd",
         .others = {Here(kStartJujuAgents),
-                   At("on the Juju client",
-                      Sentence("juju remove-unit --force etcd/N, for each lost unit N")),
+                   DeleteMachine("on the Juju client",
+                                 Sentence("juju remove-unit --force etcd/N, for each lost unit N")),
                    InLine("then", "juju add-unit etcd -n 2")},
-        .manager = {.name = "Juju",
-                    .replace = {At("on the Juju client",
-                                   Sentence(
-                                       "juju remove-unit --force etcd/N, with this unit's number")),
-                                InLine("then", "juju add-unit etcd")}},
+        .manager =
+            {.name = "Juju",
+             .replace = {DeleteMachine(
+                             "on the Juju client",
+                             Sentence("juju remove-unit --force etcd/N, with this unit's number")),
+                         InLine("then", "juju add-unit etcd")}},
         .undone_by =
             "the charm's agent may rewrite etcd's configuration and start etcd during the rescue",
         .hold_back = "systemctl stop $(basename -a /etc/systemd/system/jujud-*.service)",
@@ -394,8 +425,7 @@ std::vector<NodeKind> MakeKinds() {
                 "run only the survivor's pod (ordinal {n}); at startup, the pod waits a minute "
                 "for the other members",
             .start = kRunOnlySurvivor,
-            .others = {InLine("delete the volumes of the lost members",
-                              "kubectl -n {namespace} delete pvc {template}-{lost_pods}"),
+            .others = {DeleteLostClaims(),
                        Command(
                            "kubectl -n {namespace} patch statefulset {statefulset} --type=merge -p "
                            "'{\"spec\":{\"replicas\":{replicas},\"ordinals\":null}}'"),
@@ -423,16 +453,17 @@ std::vector<NodeKind> MakeKinds() {
              .claim_template = "data"},
             {// Its start script asks as many members as there are, by number from 0 on: another one
              // alone is never found, and who is to join founds a new cluster.
-             .start_note = "pod 0 must start first. If the survivor is another pod, copy this data "
-                           "directory to the volume of pod 0, and run `etcd-rescue apply DIR "
-                           "--peer-url=URL` there, with the peer URL of pod 0",
+             .start_note =
+                 "pod 0 must start first. If the survivor is another pod, rename the data "
+                 "directory on the volume of pod 0, copy this one in its place, and run "
+                 "`etcd-rescue apply DIR --peer-url=URL` there, with the peer URL of pod 0",
              .start = "kubectl -n {namespace} scale statefulset {statefulset} --replicas=1",
              // With the state `new`, the script waits for all pods and founds a second cluster.
              .others = {Explained("only with chart 10 or older (Helm: initialClusterState), make "
                                   "pods with empty volumes join",
                                   "kubectl -n {namespace} set env statefulset/{statefulset} "
                                   "ETCD_INITIAL_CLUSTER_STATE=existing"),
-                        Command(kDeleteClaim),
+                        DeleteClaim(),
                         Sentence("scale up by one pod (or delete pod {pod} if it exists), and wait "
                                  "until it has joined")},
              .undone_by =
@@ -443,10 +474,14 @@ std::vector<NodeKind> MakeKinds() {
       With(SetFamily(),
            {{.name = "statefulset", .data_directory = "/data"},
             {.others =
-                 {Sentence("HyperShift: steps 2 to 9 of its etcd-recovery.md"),
-                  Sentence(
-                      "Bitnami's chart: start pod 0, set initialClusterState=existing (chart 10 or "
-                      "older), and scale up by one pod with an empty volume at a time")},
+                 {Destroying(Destroys::kVolume,
+                             Sentence("HyperShift: steps 2 to 9 of its etcd-recovery.md")),
+                  Destroying(
+                      Destroys::kVolume,
+                      Sentence(
+                          "Bitnami's chart: start pod 0, set initialClusterState=existing (chart "
+                          "10 or "
+                          "older), and scale up by one pod with an empty volume at a time"))},
              .undone_by = "the HyperShift operator reverts changes to the number of replicas",
              .hold_back =
                  "kubectl -n {cluster_namespace} patch hostedcluster {cluster} --type=merge -p "
@@ -461,9 +496,8 @@ std::vector<NodeKind> MakeKinds() {
       With(
           SetFamily(),
           {{.name = "kubermatic", .data_directory = "/pod_*", .claim_template = "data"},
-           {.start_note = "first delete the volume of each lost member, with `kubectl -n "
-                          "{namespace} delete pvc {template}-{pod}`",
-            .start = "kubectl -n {namespace} scale statefulset {statefulset} --replicas={replicas}",
+           {.start = "kubectl -n {namespace} scale statefulset {statefulset} --replicas={replicas}",
+            .before_start = {DeleteLostClaims()},
             .others = {Sentence("nothing to do: etcd-launcher adds the members one at a time"),
                        InLine("then", kResumeKubermatic)},
             .manager = {.name = "Kubermatic's etcd-launcher", .replace = DeleteClaimAndPod()},
@@ -477,7 +511,8 @@ std::vector<NodeKind> MakeKinds() {
              .data_directory = "/server/db/etcd",
              .supervisor = Supervisor::kStatefulSet,
              .tombstone = "tombstone"},
-            {.others = {Explained("empty the volumes of the lost members, and create the directory "
+            {.others = {Explained("in the volumes of the lost members, move everything into a new "
+                                  "directory `old`, and create the directory "
                                   "server/db/etcd in the volume of pod 0; without that directory, "
                                   "pod 0 would start a new cluster. Then",
                                   kResumeK3k),
@@ -486,8 +521,11 @@ std::vector<NodeKind> MakeKinds() {
              .manager = {.name = "K3s",
                          .replace = {At("in the virtual cluster",
                                         Command("kubectl delete node {node} --ignore-not-found")),
-                                     Sentence("then: delete this pod and its volume; the new pod "
-                                              "joins automatically")}},
+                                     Destroying(
+                                         Destroys::kVolume,
+                                         Sentence(
+                                             "then: delete this pod and its volume; the new pod "
+                                             "joins automatically"))}},
              .undone_by = "k3k's controller reverts changes to the StatefulSet",
              .hold_back =
                  "kubectl -n {controller_namespace} scale deployment {controller} --replicas=0",
@@ -513,6 +551,13 @@ std::vector<NodeKind> MakeKinds() {
 std::span<const NodeKind> NodeKinds() {
   static const std::vector<NodeKind> kKinds = table::MakeKinds();
   return kKinds;
+}
+
+bool WasRunWithRealProgram(const NodeKind& kind) {
+  constexpr std::string_view kRun[] = {
+      "bare", "container", "debian",    "etcd-member",      "etcdadm", "gardener", "k0s",
+      "kops", "kubeadm",   "kubespray", "kubespray-events", "plain",   "rpm",      "service"};
+  return compat::Contains(kRun, kind.name);
 }
 
 const NodeKind& KindOf(std::string_view name) {

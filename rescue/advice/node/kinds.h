@@ -154,6 +154,10 @@ std::span<const NodeKind> NodeKinds();
 // By its name, which must be one.
 const NodeKind& KindOf(std::string_view name);
 
+// Returns false if the kind's steps were only taken from its source code or its documentation.
+// tests/NODES.md describes the runs.
+bool WasRunWithRealProgram(const NodeKind& kind);
+
 // K3s and RKE2 keep their certificates in etcd, and read them from a copy of the data at each start.
 inline bool BootstrapsFromData(const NodeKind& kind) { return !kind.keys_read_first.empty(); }
 

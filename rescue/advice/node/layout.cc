@@ -143,9 +143,9 @@ std::string PlaceOfFlags(const Layout& layout) {
   if (layout.manifest.ends_with("/config.v2.json") ||
       layout.manifest.ends_with("/userdata/config.json")) {
     return fmt::format(
-        "the Compose file, unit or command that creates container {}, and create it "
-        "again",
-        Printable(layout.host.container.value, 80));
+        "the Compose file, unit or command that creates container {}, and create it again{}",
+        Printable(layout.host.container.value, 80),
+        layout.host.in_layer.empty() ? "" : " only after its data has been copied to a volume");
   }
   return layout.manifest.empty() ? "" : "/" + layout.manifest;
 }

@@ -58,6 +58,15 @@ struct Kubelet {
   bool operator==(const Kubelet&) const = default;
 };
 
+// One of etcd's directories that is in its container's own layer, and not on a volume.
+struct LayerDirectory {
+  std::string container_path;
+  std::string source;  // where its files stay after a stop; empty if only the runtime knows
+  std::string volume;  // an unused path that can take them
+
+  bool operator==(const LayerDirectory&) const = default;
+};
+
 // All paths are those of the running node.
 struct Node {
   const NodeKind* kind = &NodeKinds().back();
@@ -93,9 +102,12 @@ struct Node {
   std::string ephemeral_storage = {};
   // The command that copies such data elsewhere; empty once a current copy exists.
   std::string save_first = {};
+  // These survive a restart, but not the creation of a new container.
+  std::vector<LayerDirectory> in_layer = {};
 
-  NodeField home = {};      // KindLayout::home
-  NodeField settings = {};  // the distribution's main file of settings
+  NodeField home = {};                         // KindLayout::home
+  NodeField settings = {};                     // the distribution's main file of settings
+  std::vector<std::string> unit_options = {};  // those that its program needs in a shell, too
   NodeField data_directory = {};
   NodeField wal_directory = {};
   NodeField owner = {};  // the user that etcd runs as

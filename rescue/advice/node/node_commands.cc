@@ -65,6 +65,8 @@ void AddHomeWords(const Node& node, Words& words) {
   const bool has_script = node.installed && !node.installed->stop_script.empty();
   words["home"] = KnownWord(node.home);
   words["home_option"] = {is_moved ? fmt::format(" {}={}", kind.home.flag, home) : "", true};
+  Word& options = words["unit_options"] = {"", true};
+  for (const std::string& option : node.unit_options) options.text += " " + ShellWord(option);
   words["stop_script"] = {
       fmt::format("{}{}", is_moved ? fmt::format("{}={} ", kind.home.variable, home) : "",
                   has_script ? node.installed->stop_script : kind.procedures.stop_script),

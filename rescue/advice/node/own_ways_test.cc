@@ -222,7 +222,7 @@ TEST_CASE("A service of another name is stopped and started by it") {
   volume.Add("etc/systemd/system/etcd3.service", Service("/usr/bin/etcd --data-dir /data/e3"));
   const Layout layout = volume.Find();
   CHECK(StopCommand(layout.host).InProse() == "systemctl stop etcd3");
-  CHECK(HowToSeeStop(layout.host) == "systemctl is-active etcd3 prints inactive");
+  CHECK(HowToSeeStop(layout.host) == "systemctl is-active etcd3 prints inactive or failed");
   CHECK(HowToStart(layout.host).command.shell == "systemctl start etcd3");
 }
 

@@ -3,6 +3,7 @@
 #include <cctype>
 
 #include "rescue/advice/node/settings_files.h"
+#include "rescue/common/base/text_encoding.h"
 
 namespace rescue::node {
 
@@ -73,6 +74,27 @@ void ProgramSettings::ReportFaults(Said& said) const {
 std::string ProgramSettings::Config() const {
   const std::string named = ValueOf(unit_.command, "--config", "-c");
   return named.empty() ? Variable(VariableFor("--config-file")) : named;
+}
+
+std::vector<std::string> ProgramSettings::OptionsForReset() const {
+  constexpr std::string_view kOmitted[] = {"--server", "-s", "-t", "--data-dir", "-d"};
+  constexpr std::string_view kOmittedParts[] = {"token",   "secret=",    "password",     "vpn-auth",
+                                                "etcd-s3", "datastore-", "cluster-reset"};
+  const std::vector<std::string>& words = unit_.command;
+  const auto is_option = [](const std::string& word) { return word.starts_with('-'); };
+  std::vector<std::string> options;
+  auto option = std::find_if(std::ranges::find(words, "server"), words.end(), is_option);
+  while (option != words.end()) {
+    const auto next = std::find_if(option + 1, words.end(), is_option);
+    const std::string text = LowerCase(fmt::to_string(fmt::join(option, next, "=")));
+    const auto is_in_text = [&](std::string_view part) { return text.contains(part); };
+    if (!compat::Contains(kOmitted, text.substr(0, text.find('='))) &&
+        std::ranges::none_of(kOmittedParts, is_in_text)) {
+      options.insert(options.end(), option, next);
+    }
+    option = next;
+  }
+  return options;
 }
 
 std::string ProgramSettings::Variable(const std::string& name) const {

@@ -33,6 +33,9 @@ class ProgramSettings {
   void ReportFaults(Said& said) const;
   // Returns the main file of settings, or an empty string if it is the usual one.
   std::string Config() const;
+  // Returns the unit's options for `server`, without those that join a cluster, name the home, or
+  // may contain a secret.
+  std::vector<std::string> OptionsForReset() const;
 
  private:
   std::string Variable(const std::string& name) const;

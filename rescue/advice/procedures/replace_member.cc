@@ -1,26 +1,46 @@
 #include "rescue/advice/procedures/replace_member.h"
 
 #include "rescue/advice/procedures/steps.h"
+#include "rescue/common/base/step_guard.h"
 #include "rescue/common/base/step_list.h"
 
 namespace rescue::procedures {
 
 bool Rejoins(const node::Node& host) { return host.kind->procedures.manager.name.empty(); }
 
-Steps ReplaceMemberStep(const node::Node& host, const raftlog::Member& member, StepCommand rejoin,
-                        const raftlog::Member& healthy) {
-  if (Rejoins(host)) return {{.command = std::move(rejoin), .action = Action::kRejoin}};
+Replacement PlanReplacement(const node::Node& host, const raftlog::Member& member,
+                            StepCommand rejoin, const raftlog::Member& healthy) {
+  if (Rejoins(host)) return {{{.command = std::move(rejoin), .action = Action::kRejoin}}, {}};
   Steps procedure = host.kind->procedures.manager.replace;
   if (host.kind->procedures.manager.continues_with_others)
     Append(procedure, host.kind->procedures.others);
   node::Words words = WordsFor(member);
   words["here"] = {healthy.peer_urls.empty() ? "HEALTHY-MEMBER" : HostOf(healthy)};
+  words["lost_pods"] = words["pod"];
+  const auto render = [&](const Steps& templates) {
+    return WithAction(Action::kReplaceMember,
+                      WithPlaces(node::StepsFor(host, templates, words),
+                                 StepPlace::Other("on a healthy member"), StepPlace::Here()));
+  };
   Steps steps = {
       Heading(fmt::format("replace this member through {}, which manages etcd's membership",
                           host.kind->procedures.manager.name))};
-  Append(steps, WithPlaces(node::StepsFor(host, procedure, words),
-                           StepPlace::Other("on a healthy member"), StepPlace::Here()));
-  return WithAction(Action::kReplaceMember, std::move(steps));
+  Append(steps, render(procedure));
+  return {WithAction(Action::kReplaceMember, std::move(steps)),
+          render(host.kind->procedures.set_aside)};
+}
+
+Steps ReplaceMemberStep(const node::Node& host, const raftlog::Member& member, StepCommand rejoin,
+                        const raftlog::Member& healthy) {
+  Replacement plan = PlanReplacement(host, member, std::move(rejoin), healthy);
+  const Step diagnose = {.sentence = "first compare this member's data with the cluster's",
+                         .command = RescueCommand("diagnose"),
+                         .place = StepPlace::Here(),
+                         .action = Action::kDiagnose};
+  Steps steps = GuardData(std::move(plan.unguarded),
+                          {.set_aside = std::move(plan.set_aside), .comparison = {diagnose}});
+  if (!Rejoins(host)) Append(steps, UntriedNote(host));
+  return steps;
 }
 
 Steps RejoinCommands(const node::Node& host, const raftlog::Member& survivor,

@@ -10,10 +10,18 @@ namespace rescue::procedures {
 // Returns whether `etcd-rescue rejoin` works on this kind of node.
 bool Rejoins(const node::Node& host);
 
-// Returns the steps that replace the member on this machine while the others have a leader:
-// `rejoin` (Action::kRejoin) if that works, otherwise the distribution's procedure
-// (Action::kReplaceMember).
+// How the member on this machine is replaced while the others have a leader.
+struct Replacement {
+  // `rejoin` (Action::kRejoin) if that works, otherwise the distribution's procedure
+  // (Action::kReplaceMember).
+  Steps unguarded;
+  Steps set_aside;  // for GuardData
+};
 // `healthy` is a member that has a leader, if one is known.
+Replacement PlanReplacement(const node::Node& host, const raftlog::Member& member,
+                            StepCommand rejoin, const raftlog::Member& healthy = {});
+
+// Returns the guarded steps of that plan, for a caller that has not looked at the member's data.
 Steps ReplaceMemberStep(const node::Node& host, const raftlog::Member& member, StepCommand rejoin,
                         const raftlog::Member& healthy = {});
 

@@ -1,6 +1,8 @@
 #include "rescue/advice/procedures/steps.h"
 
+#include "rescue/advice/causes/diagnosis.h"
 #include "rescue/advice/node/etcdctl.h"
+#include "rescue/common/base/step_guard.h"
 #include "rescue/common/base/step_list.h"
 #include "rescue/etcd/inspect/identity.h"
 
@@ -14,11 +16,25 @@ Steps StartCommand(std::string sentence, const node::Node& host, std::string_vie
   auto [note, command] = node::HowToStart(host, member_name);
   if (!note.empty()) sentence += ": " + note;
   const bool is_one_line = note.empty() && !command.empty();
-  return WithCommand(
-      {.sentence = std::move(sentence),
-       .action = host.supervisor() == node::Supervisor::kTalos ? Action::kWait : Action::kStart,
-       .is_one_line = is_one_line},
-      std::move(command));
+  const node::KindProcedures& row = host.kind->procedures;
+  Steps steps = node::StepsFor(host, GuardData(row.before_start, {.set_aside = row.set_aside}));
+  Append(steps,
+         WithCommand({.sentence = std::move(sentence),
+                      .action = host.supervisor() == node::Supervisor::kTalos ? Action::kWait
+                                                                              : Action::kStart,
+                      .is_one_line = is_one_line},
+                     std::move(command)));
+  return steps;
+}
+
+// Nothing is known about the data of members that a rescue has removed, or whether they are lost.
+DataAtRisk DataOfRemovedMembers(const Member& survivor, std::vector<Member> others,
+                                const node::Node& host, const node::Words& words) {
+  std::erase_if(others, [](const Member& member) { return member.name.empty(); });
+  Steps comparison = {Heading("first compare the data of each machine that is not lost")};
+  Append(comparison, causes::ComparisonSteps(others, NameOf(survivor), RescueCommand("diagnose")));
+  return {.set_aside = node::StepsFor(host, host.kind->procedures.set_aside, words),
+          .comparison = std::move(comparison)};
 }
 
 // A member that was added and never started has no name, so these steps use its address instead.
@@ -151,6 +167,7 @@ Steps BringBack(const Member& survivor, std::vector<Member> others, const node::
   const bool is_unnamed = !others.empty() && others.front().name.empty();
   Steps steps =
       node::StepsFor(host, is_unnamed ? ForUnnamedMember(templates, words) : templates, words);
+  steps = GuardData(std::move(steps), DataOfRemovedMembers(survivor, others, host, words));
 
   if (!host.ephemeral_storage.empty() && !steps.empty()) {
     steps.insert(steps.begin(), {.sentence = "first save a snapshot: a change that replaces the "
@@ -166,6 +183,13 @@ Steps BringBack(const Member& survivor, std::vector<Member> others, const node::
                                              has_url ? " and " + ShellWord(UrlsOf(member)) : "")});
   }
   return WithAction(Action::kReplaceMember, std::move(steps), members);
+}
+
+Steps UntriedNote(const node::Node& host) {
+  if (node::WasRunWithRealProgram(*host.kind)) return {};
+  return {{.sentence = fmt::format("these steps for {} follow its source code, and have not been "
+                                   "run with the real program",
+                                   host.kind->name)}};
 }
 
 node::NodeCommand HoldBack(const node::Node& host, const std::vector<Member>& removed) {

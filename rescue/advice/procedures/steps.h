@@ -45,6 +45,8 @@ Steps BringBack(const raftlog::Member& survivor, std::vector<raftlog::Member> ot
 // The same with other templates, in which {etcdctl} is the survivor's.
 Steps BringBack(const raftlog::Member& survivor, std::vector<raftlog::Member> others,
                 const node::Node& host, const Steps& templates);
+// Returns a sentence for the end of a kind's own steps, if they were never run with its programs.
+Steps UntriedNote(const node::Node& host);
 // Returns the command that keeps a controller from undoing the rescue, if one would.
 node::NodeCommand HoldBack(const node::Node& host, const std::vector<raftlog::Member>& removed);
 // Returns the step that reverts HoldBack if no other member has to come back.

@@ -36,6 +36,11 @@ std::string_view Name(Action action) {
                           "plan", "apply", "restore", "rejoin", "undo"});
 }
 
+std::string_view Name(Destroys destroys) {
+  return WordFor(destroys, {"nothing", "data-directory", "volume", "machine", "container-layer",
+                            "lost-machine", "new-directory"});
+}
+
 void Append(Steps& steps, Steps more) { std::ranges::move(more, std::back_inserter(steps)); }
 
 std::vector<StepLine> Render(const Steps& steps) {
@@ -69,6 +74,7 @@ nlohmann::json ToJson(const Steps& steps) {
                      {"command", step.command.text()},
                      {"sentence", step.sentence.text()},
                      {"action", Name(step.action)}});
+    if (step.destroys != Destroys::kNothing) array.back()["destroys"] = Name(step.destroys);
   }
   return array;
 }

@@ -56,6 +56,18 @@ enum class Action {
 };
 std::string_view Name(Action action);
 
+// Which of a member's data a step deletes or overwrites. step_guard.h protects that data.
+enum class Destroys {
+  kNothing,
+  kDataDirectory,   // as the reset of a distribution does; the machine's other files stay
+  kVolume,          // of a pod
+  kMachine,         // or the disk that has the data
+  kContainerLayer,  // by creating the container again
+  kLostMachine,     // the step says that it applies only to a machine that is lost
+  kNewDirectory,    // it unpacks into a directory that it creates, and fails if that exists
+};
+std::string_view Name(Destroys destroys);
+
 // At least one of `sentence` and `command` is set, and neither has a line break.
 struct Step {
   Prose sentence = {};  // without a final colon or period
@@ -66,6 +78,7 @@ struct Step {
   bool is_one_line = false;               // rendered as "SENTENCE: COMMAND"
   // `sentence` is a line of an old report, and may be a command. It is shown exactly as it is.
   bool is_verbatim = false;
+  Destroys destroys = Destroys::kNothing;
 
   bool operator==(const Step&) const = default;
 };
@@ -85,7 +98,7 @@ std::vector<StepLine> Render(const Steps& steps);
 Prose ProseOf(const Steps& steps);
 inline std::string TextOf(const Steps& steps) { return ProseOf(steps); }
 
-// An array of {"place", "command", "sentence", "action"}.
+// An array of {"place", "command", "sentence", "action"}, with "destroys" where that applies.
 nlohmann::json ToJson(const Steps& steps);
 
 }  // namespace rescue

@@ -84,6 +84,7 @@ class LookAhead {
     if (!options.backup.from.empty()) CheckBackup(options.backup, values, SaveStep(), ready_);
     values.Report(ready_);
     LookAtLeftovers();
+    if (!seen_.commands.leave_layer.empty()) ready_.notes.emplace_back(causes::kDataInLayer);
     if (!Has(Topic::kData) && !Has(Topic::kLog)) {
       ready_.fine.emplace(ready_.fine.begin(),
                           seen_.data.is_database_checked

@@ -2,6 +2,7 @@
 
 #include "rescue/advice/causes/cures.h"
 #include "rescue/advice/node/etcdctl.h"
+#include "rescue/advice/procedures/container_layer.h"
 #include "rescue/advice/procedures/etcdctl_steps.h"
 #include "rescue/advice/procedures/replace_member.h"
 #include "rescue/advice/procedures/steps.h"
@@ -139,8 +140,12 @@ causes::Commands MakeCommands(const datadir::Target& target, const causes::Obser
   AddStartAndStop(target, host, observed, commands);
   commands.restart = procedures::RestartStep(host);
   commands.renew = node::RenewStep(host, faults);
-  commands.rejoin = procedures::ReplaceMemberStep(
+  procedures::Replacement replacement = procedures::PlanReplacement(
       host, self, RejoinCommand(target, self, NeedsLogin(observed, backend.users)), healthy);
+  commands.rejoin = std::move(replacement.unguarded);
+  commands.set_aside = std::move(replacement.set_aside);
+  if (!procedures::Rejoins(host)) commands.untried = procedures::UntriedNote(host);
+  commands.leave_layer = procedures::LeaveLayerSteps(host);
   if (target.name.empty()) {
     // Nothing on this machine starts etcd.
     commands.start = commands.stop = commands.confirm_stop = {};

@@ -1,6 +1,7 @@
 #include "rescue/repair/report/compaction_text.h"
 
 #include "rescue/advice/node/quota.h"
+#include "rescue/advice/procedures/container_layer.h"
 #include "rescue/advice/procedures/steps.h"
 #include "rescue/common/base/step_list.h"
 
@@ -75,9 +76,11 @@ Steps QuotaStep(const Outcome& outcome) {
                 FormatSize(size), quota);
   Steps steps = {
       Heading(fmt::format("{}. Increase the quota before etcd starts{}", problem,
-                          compaction.is_quota_known ? "" : ", unless it is already higher")),
-      {.sentence = node::HowToSetQuota(outcome.node ? &outcome.node->layout : nullptr,
-                                       node::SuggestQuota(size))}};
+                          compaction.is_quota_known ? "" : ", unless it is already higher"))};
+  Append(steps,
+         procedures::ReconfigureStep(
+             outcome.host, node::HowToSetQuota(outcome.node ? &outcome.node->layout : nullptr,
+                                               node::SuggestQuota(size))));
   if (compaction.largest) Append(steps, HowToDelete(outcome, *compaction.largest));
   return steps;
 }

@@ -1,6 +1,7 @@
 #include "rescue/repair/report/next_steps.h"
 
 #include "rescue/advice/node/quota.h"
+#include "rescue/advice/procedures/container_layer.h"
 #include "rescue/advice/procedures/etcdctl_steps.h"
 #include "rescue/advice/procedures/local_steps.h"
 #include "rescue/advice/procedures/replace_member.h"
@@ -58,10 +59,14 @@ Steps FreeSpaceStep(const node::Node& host, const Member& survivor, const etcd::
   constexpr std::uint64_t kLargestAdvised = 8 * kGiB;  // by etcd's documentation
   Steps steps =
       procedures::CompactionStep(host, survivor, {}, backend.compacted < revision ? revision : 0);
-  steps.push_back(
-      {.sentence = fmt::format(
-           "then, if the database is still full, start etcd with --quota-backend-bytes={}",
-           std::max(kLargestAdvised, 2 * backend.file_size))});
+  const std::uint64_t quota = std::max(kLargestAdvised, 2 * backend.file_size);
+  if (!host.in_layer.empty()) steps.push_back(Heading("only if the database is still full"));
+  Append(
+      steps,
+      procedures::ReconfigureStep(
+          host, fmt::format(
+                    "then, if the database is still full, start etcd with --quota-backend-bytes={}",
+                    quota)));
   return steps;
 }
 
@@ -135,6 +140,15 @@ Steps RescueOtherEtcd(const Outcome& outcome) {
            .command = RescueCommand("diagnose"),
            .action = Action::kDiagnose,
            .is_one_line = true}};
+}
+
+// The note follows the last item that has commands of this kind of node.
+void NoteUntriedSteps(const node::Node& host, std::vector<Steps>& items) {
+  const auto last = std::find_if(items.rbegin(), items.rend(), [](const Steps& item) {
+    return compat::Contains(item, Action::kStart, &Step::action) ||
+           compat::Contains(item, Action::kReplaceMember, &Step::action);
+  });
+  if (last != items.rend()) Append(*last, procedures::UntriedNote(host));
 }
 
 }  // namespace
@@ -222,17 +236,21 @@ std::vector<Steps> NextSteps(const Outcome& outcome) {
   const auto say = [&](std::string sentence) {
     if (!sentence.empty()) add({{.sentence = std::move(sentence)}});
   };
+  const auto reconfigure = [&](std::string sentence) {
+    if (!sentence.empty()) add(procedures::ReconfigureStep(host, std::move(sentence)));
+  };
   add(RescueOtherEtcd(outcome));
   const auto& manifest = outcome.node ? outcome.node->layout.etcd : std::nullopt;
   const Member survivor =
       procedures::AsItListens(plan.cluster.survivor, manifest ? &*manifest : nullptr);
   if (manifest && manifest->force_new_cluster) {
     const auto where = manifest->where.find("force-new-cluster");
-    say(fmt::format("remove {}: otherwise etcd removes all other members each time it starts",
+    reconfigure(
+        fmt::format("remove {}: otherwise etcd removes all other members each time it starts",
                     where == manifest->where.end() ? "--force-new-cluster"
                                                    : Printable(where->second.Text(), 200)));
   }
-  say(ChangeVersion(outcome));
+  reconfigure(ChangeVersion(outcome));
   add(outcome.full_disk);
   add(QuotaStep(outcome));
   const bool is_elsewhere = outcome.disk || (outcome.node && outcome.node->layout.is_mounted);
@@ -299,6 +317,7 @@ std::vector<Steps> NextSteps(const Outcome& outcome) {
   }
   add(RemoveOldDatabaseStep(outcome));
   if (outcome.backup) say(SnapshotAdvice(host));
+  NoteUntriedSteps(host, steps);
   // With a disk or a copy, the operator is on neither of these nodes.
   if (is_elsewhere) {
     const StepPlace there =

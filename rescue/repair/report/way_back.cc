@@ -41,6 +41,9 @@ Steps JoinOne(std::string heading, const WayBack& way, const Member& survivor,
   if (!compat::Contains(joining, member)) joining.push_back(member);
   Steps steps = {Heading(std::move(heading))};
   Append(steps, procedures::JoinSteps(host, survivor, joining, /*is_detailed=*/true));
+  if (compat::Contains(steps, Action::kReplaceMember, &Step::action)) {
+    Append(steps, procedures::UntriedNote(host));
+  }
   return steps;
 }
 

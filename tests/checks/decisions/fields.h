@@ -27,7 +27,7 @@ struct Fields;
   }
 
 RESCUE_FIELDS(StepPlace, kind, name);
-RESCUE_FIELDS(Step, sentence, command, place, action, members, is_one_line, is_verbatim);
+RESCUE_FIELDS(Step, sentence, command, place, action, members, is_one_line, is_verbatim, destroys);
 RESCUE_FIELDS(CommandOption, name, value);
 RESCUE_FIELDS(Error, kind, code, message, hint, retry, steps);
 RESCUE_FIELDS(raftlog::Member, id, name, peer_urls, client_urls, is_learner);
@@ -86,12 +86,14 @@ RESCUE_FIELDS(causes::Log, command, lines, last_fatal, foreign_fatal, last_befor
               supervisor_report, supervisor_command, longest_sync);
 RESCUE_FIELDS(causes::Commands, target, target_options, directory, start, stop, confirm_stop,
               shut_down, restart, access, launcher, has_etcdctl, etcdctl, etcdctl_of_others,
-              etcdctl_of_leader, is_etcdctl_portable, get_etcdctl, renew, rejoin, save_first,
-              free_disk, free_quota);
+              etcdctl_of_leader, is_etcdctl_portable, get_etcdctl, renew, rejoin, set_aside,
+              untried, leave_layer, save_first, free_disk, free_quota);
 RESCUE_FIELDS(causes::Observations, is_copy, self, others, data, copies, access, search, process,
               configuration, certificates, site, log, commands, checked, unchecked);
 
 inline std::string_view WordOf(Action action) { return Name(action); }
+
+inline std::string_view WordOf(Destroys destroys) { return Name(destroys); }
 
 inline std::string_view WordOf(etcd::AlarmType type) { return Name(type); }
 

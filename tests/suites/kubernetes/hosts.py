@@ -200,7 +200,7 @@ def follow(commands, here, there, more=""):
         if place == "here":
             printed = here.type(script).strip().splitlines()[-1]
         elif place == "there":
-            there.type(printed + more if script == "run the join command that the previous step prints" else script)
+            there.type(re.sub(r"(?m)^run the join command .*", lambda _: printed + more, script))
         else:
             raise LabError("where is this to be typed? " + script)
 
