@@ -121,7 +121,7 @@ Detected PeersUnresolved(const Situation& s) {
       .steps = Say(fix_names + "; if a name exists only while its member runs, start "
                                "that member")};
   if (s.serves) return cause;
-  cause.note = cause.steps;
+  if (!s.is_dns_down) cause.note = cause.steps;
   return WithRecovery(s, std::move(cause));
 }
 

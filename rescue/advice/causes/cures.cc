@@ -45,6 +45,12 @@ Cause WithRefusal(Cause cause, const Error& refusal) {
 // Nobody else is known to be running, but some members could not be asked at all.
 Cause WithInquiry(const Situation& s, Cause cause, std::string question) {
   cause.question = std::move(question);
+  if (s.is_dns_down) {
+    cause.if_yes = {OwnCommand(s, Action::kPlan, s.data.repair.options)};
+    cause.steps = {OwnCommand(s, Action::kDiagnose)};
+    cause.steps.front().sentence = "repair DNS, or add all members to /etc/hosts; then check again";
+    return cause;
+  }
   cause.if_yes = ApplySteps(s);
   if (s.not_asked.empty()) {
     cause.steps = {{.command = RescueCommand("diagnose"),
@@ -111,6 +117,15 @@ Cause WithApply(const Situation& s, Cause cause) {
                                                NamesOf(lost), Plural(lost.size(), "is", "are"));
   }
   return cause;
+}
+
+// Whether the members that disagree with the leader's hash are as many as those that have it.
+bool IsLeaderDisputed(const Situation& s) {
+  const auto compare = [&](const raftlog::Member& member) {
+    return HaveSameData(*s.home, s.StateOf(member));
+  };
+  const auto different = std::ranges::count_if(s.leading, &Fact::is_no, compare);
+  return different > 0 && different >= std::ranges::count_if(s.leading, &Fact::is_yes, compare);
 }
 
 // No member can join until the others are listed at URLs that lead to them.
@@ -404,6 +419,12 @@ Cause WithRejoin(const Situation& s, Cause cause) {
     if (!is_needed) return WithRefusal(std::move(cause), allowed.error());
     cause.details.push_back(allowed.error().message);
     return WithRecovery(s, std::move(cause));
+  }
+  // Unlike rejoin, a distribution would copy the leader's data without checking it.
+  if (!compat::Contains(s.commands.rejoin, Action::kRejoin, &Step::action) && IsLeaderDisputed(s)) {
+    cause.details.emplace_back(
+        "the others have different data, so a new member may copy a corrupt one");
+    return WithComparison(s, std::move(cause));
   }
   // By itself, rejoin looks at the members that the data and the configuration list.
   const bool is_unambiguous =

@@ -113,6 +113,42 @@ TEST_CASE("ApplyIsNamedOnlyIfItsPreconditionsAllowIt") {
   });
 }
 
+TEST_CASE("WhileDnsIsDownApplyIsNotNamedEvenAsAnAlternative") {
+  ForEveryState([](Observations seen) {
+    if (!compat::Contains(seen.others, Reach::kUnresolved, &MemberState::reach)) return;
+    // A member that has never started has no data to protect.
+    if (seen.others.back().member.name.empty()) return;
+    seen.is_dns_down = true;
+    const Cause cause = Diagnose(seen).first();
+    for (const Steps& steps : {cause.steps, cause.if_yes, cause.note}) {
+      if (TextOf(steps).contains("etcd-rescue apply")) FAIL(cause.code << ": " << TextOf(steps));
+    }
+  });
+  Observations seen = Running(Reach::kNoLeader, {Reach::kUnresolved, Reach::kUnresolved});
+  CHECK(Diagnose(seen).first().if_yes.back().action == Action::kApply);
+  seen.is_dns_down = true;
+  CHECK(TextOf(Diagnose(seen).first().steps).starts_with("repair DNS"));
+  CHECK(MayApply(seen, {}).value().warning.starts_with("m2 and m3 were not checked"));
+}
+
+TEST_CASE("ADistributionReplacesNoMemberWhileTheLeadersDataIsDisputed") {
+  const auto next = [](std::initializer_list<std::uint32_t> hashes) {
+    constexpr Reach kServes = Reach::kHasLeader;
+    Observations seen = hashes.size() == 2 ? Stopped({kServes, kServes})
+                                           : Stopped({kServes, kServes, kServes, kServes});
+    seen.data.corruption.database = "page 4";
+    seen.commands.rejoin = {{.sentence = "reset this node", .action = Action::kReplaceMember}};
+    seen.others.front().is_leader = true;
+    auto other = seen.others.begin();
+    for (const std::uint32_t hash : hashes) (other++)->hash = {.revision = 9, .hash = hash};
+    return Diagnose(seen).first().steps.back().action;
+  };
+  CHECK(next({1, 1}) == Action::kReplaceMember);
+  CHECK(next({1, 2}) == Action::kCompare);
+  CHECK(next({1, 1, 1, 2}) == Action::kReplaceMember);
+  CHECK(next({2, 1, 1, 1}) == Action::kCompare);
+}
+
 TEST_CASE("TheCureForCorruptionDependsOnTheOtherMembers") {
   const auto cure = [](std::initializer_list<Reach> others) {
     Observations seen = Stopped(others);

@@ -301,6 +301,9 @@ struct Observations {
   bool is_copy = false;  // another node's disk, where nothing runs and nothing is probed
   MemberState self;
   std::vector<MemberState> others;
+  // Members were not asked because the DNS server fails, and their names would resolve without this
+  // etcd. That does not hold for the names of pods and containers.
+  bool is_dns_down = false;
   Data data;
   std::vector<OtherCopy> copies;
   Access access;

@@ -266,6 +266,14 @@ MemberSurvey SurveyMembers(const datadir::Target& target, const etcd::Findings* 
       !members.empty() && (target.is_copy() || (std::ranges::none_of(own, is_here) &&
                                                 !HasOwnAddress(target, OwnUrls(stored))));
   if (survey.is_from_elsewhere) CompleteFromClientPorts(target, endpoints, survey.others);
+  if (may_ask && !target.is_copy() && !survey.skipped.empty()) {
+    survey.is_dns_down = IsDnsDown(target, OwnUrls(stored)) ||
+                         IsDnsDown(target, configured.self.peer_urls) ||
+                         IsDnsDown(target, target.access.endpoints);
+  }
+  for (const Peer& peer : survey.others) {
+    if (peer.is_unresolved && IsDnsDown(target, peer.member.peer_urls)) survey.is_dns_down = true;
+  }
   return survey;
 }
 

@@ -19,6 +19,7 @@ struct MemberSurvey {
   // They were probed from another address than the member's, so a firewall may treat it differently.
   bool is_from_elsewhere = false;
   std::vector<Peer> skipped;  // not probed, for the reason in Peer::problem
+  bool is_dns_down = false;   // as in causes::Observations
 };
 
 struct SurveyOptions {

@@ -29,7 +29,8 @@ bool IsClosedLocalPort(const std::string& url) {
   return !addresses.local.empty() && !addresses.has_others && !host::IsListenedTo(port);
 }
 
-PeerPortAnswers DescribeFailure(const Error& error, bool completed_handshake) {
+PeerPortAnswers DescribeFailure(const std::string& url, const Error& error,
+                                bool completed_handshake) {
   namespace failure = http::failure;
   PeerPortAnswers answers;
   const auto set = [&](Contact contact, std::string problem) {
@@ -42,7 +43,9 @@ PeerPortAnswers DescribeFailure(const Error& error, bool completed_handshake) {
   if (error.code == failure::kRefused) {
     set(Contact::kRefused, "connection refused");
   } else if (error.code == failure::kUnresolved) {
-    set(Contact::kUnknown, "host name does not resolve");
+    set(Contact::kUnknown, HasDnsFailed(url)
+                               ? "the DNS server fails, so the host name does not resolve"
+                               : "host name does not resolve");
     answers.is_unresolved = true;
   } else if (answers.is_unreachable) {
     set(Contact::kUnknown, "unreachable from here");
@@ -111,6 +114,10 @@ bool IsHttpUrl(std::string_view url) {
   return url.starts_with("http://") || url.starts_with("https://");
 }
 
+bool HasDnsFailed(const std::string& url) {
+  return IsHttpUrl(url) && http::HasDnsFailed(http::Server::Of(url));
+}
+
 LocalAddresses FindLocalAddresses(const std::string& url) {
   LocalAddresses found;
   const auto addresses = http::Resolve(http::Server::Of(url));
@@ -139,7 +146,7 @@ void QueryPeerPort(const std::string& url, const http::Options& options,
   const auto members = is_closed_here ? Fail(ErrorKind::kOther, http::failure::kRefused, "")
                                       : client.Send({.origin = url, .path = "/members"});
   if (!members) {
-    answers = DescribeFailure(members.error(), client.certificate_problem().has_value());
+    answers = DescribeFailure(url, members.error(), client.certificate_problem().has_value());
   }
   answers.url = url;
   if (answers.contact == Contact::kRefused) {

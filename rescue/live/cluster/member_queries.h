@@ -34,6 +34,8 @@ void QueryClientPort(const std::vector<std::string>& urls, std::uint64_t id,
                      const std::function<void(std::optional<bool>)>& publish);
 
 bool IsHttpUrl(std::string_view url);
+// As in network/connect.h, for the URL's host.
+bool HasDnsFailed(const std::string& url);
 
 // Returns the addresses of the URL's host that belong to this machine, and whether it has others.
 struct LocalAddresses {

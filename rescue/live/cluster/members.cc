@@ -105,6 +105,7 @@ void TakeSurvey(const MemberSurvey& survey, bool is_outside, causes::Observation
   seen.self = survey.local ? StateOf(*survey.local, is_outside, survey.is_from_elsewhere)
                            : causes::MemberState();
   seen.self.member = survey.self;
+  seen.is_dns_down = survey.is_dns_down && !is_outside;
   seen.others.clear();
   for (const auto* peers : {&survey.others, &survey.skipped}) {
     for (const Peer& peer : *peers)

@@ -64,6 +64,17 @@ bool IsPodInThisCluster(const std::string& url) {
   return resolves();
 }
 
+// Kubernetes' DNS may depend on this very etcd, and a container runtime passes the name of a stopped
+// container on to servers that may fail for it.
+bool IsNamedByPlatform(const node::Node& own, const std::string& name) {
+  const auto is_service = [](const std::string& full) { return (full + ".").contains(".svc."); };
+  const bool is_pod =
+      own.pod_uid.is_known() || own.kind->supervisor == node::Supervisor::kStatefulSet;
+  const bool is_container = own.container.is_known() || own.unused_volume.is_known();
+  return std::ranges::any_of(host::CurrentNameService()->Candidates(name), is_service) ||
+         (is_pod && node::ParseSetAddress(name)) || (is_container && !name.contains('.'));
+}
+
 // An etcd that listens on all addresses is probed at its advertised address if possible, because it
 // rejects a peer whose source address is not in the peer's certificate.
 std::vector<std::string> LocalUrls(const std::vector<std::string>& listen,
@@ -311,7 +322,16 @@ std::string WhyNotProbed(const datadir::Target& target, const std::vector<std::s
   if (target.is_copy()) return "the data is on another node's disk";
   if (std::ranges::any_of(own_urls, IsPodInThisCluster) || HasOwnAddress(target, own_urls))
     return {};
+  if (std::ranges::any_of(own_urls, HasDnsFailed)) {
+    return "the DNS server fails, so this member's own host name does not resolve";
+  }
   return "this machine does not have the member's peer address";
+}
+
+bool IsDnsDown(const datadir::Target& target, const std::vector<std::string>& urls) {
+  return std::ranges::any_of(urls, [&](const std::string& url) {
+    return HasDnsFailed(url) && !IsNamedByPlatform(target.places.host, http::Server::Of(url).host);
+  });
 }
 
 std::vector<Peer> ProbePeers(const datadir::Target& target, const Member& self,

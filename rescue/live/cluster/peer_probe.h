@@ -32,6 +32,9 @@ bool HasOwnAddress(const datadir::Target& target, const std::vector<std::string>
 // member's pod, or if the operator has named endpoints.
 std::string WhyNotProbed(const datadir::Target& target, const std::vector<std::string>& own_urls);
 
+// Returns whether the DNS server fails for one of these URLs, as in causes::Observations.
+bool IsDnsDown(const datadir::Target& target, const std::vector<std::string>& urls);
+
 // Probes the members. The caller has checked WhyNotProbed.
 std::vector<Peer> ProbePeers(const datadir::Target& target, const raftlog::Member& self,
                              const std::vector<raftlog::Member>& members,

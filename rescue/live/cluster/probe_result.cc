@@ -8,11 +8,11 @@ namespace {
 constexpr std::chrono::milliseconds kToProveLeader{500};
 
 // Orders the attempts at one member by how much they show. A refused connection counts only if
-// every peer URL refused.
+// every peer URL refused, and an unreachable one only if all names have resolved.
 auto Rank(const PeerPortAnswers& answers) {
   const int contact =
       answers.contact == Contact::kRefused ? -1 : std::to_underlying(answers.contact);
-  return std::tuple(contact, answers.read, answers.is_leader.has_value());
+  return std::tuple(contact, answers.read, answers.is_leader.has_value(), answers.is_unresolved);
 }
 
 // Of equally good attempts the last one counts, because it is the most recent.

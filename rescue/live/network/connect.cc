@@ -145,6 +145,11 @@ Result<std::vector<Address>> Resolve(const Server& server) {
   return addresses;
 }
 
+bool HasDnsFailed(const Server& server) {
+  return !ParseAddress(server.host, server.port) &&
+         !host::CurrentNameService()->Resolve(server.host);
+}
+
 Result<Stream> Connect(const Server& server, const std::optional<Proxy>& proxy,
                        const TlsContext& tls, const Timer& timer) {
   ASSIGN_OR_RETURN(UniqueFd socket, ConnectSocket(proxy ? proxy->server : server, timer));

@@ -18,6 +18,10 @@ struct Address {
 // Error: failure::kUnresolved.
 Result<std::vector<Address>> Resolve(const Server& server);
 
+// Returns whether the server has a name for which the DNS servers return an error or nothing at all.
+// That they do not know the name is no failure.
+bool HasDnsFailed(const Server& server);
+
 // The error codes are listed in failure.h.
 Result<Stream> Connect(const Server& server, const std::optional<Proxy>& proxy,
                        const TlsContext& tls, const Timer& timer);

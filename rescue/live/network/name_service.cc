@@ -17,7 +17,6 @@ namespace rescue::host {
 namespace {
 
 constexpr std::size_t kMaxNameServers = 3;  // as in Go
-constexpr int kMaxUdpResponse = 1232;       // as in Go
 constexpr std::size_t kMaxSearchDomains = 32;
 constexpr std::chrono::seconds kBeforeResending{1};
 constexpr std::chrono::seconds kToStartLastAttempt{12};
@@ -92,6 +91,7 @@ NameService::NameService(const NameConfiguration& configuration, std::uint16_t d
   for (const auto& words : ConfigurationLines(configuration.nsswitch)) {
     if (words[0] != "hosts:") continue;
     prefers_dns_ = std::ranges::find(words, "dns") < std::ranges::find(words, "files");
+    relies_on_dns_ = compat::Contains(words, "dns") || compat::Contains(words, "resolve");
   }
   for (const auto& words : ConfigurationLines(configuration.resolver)) {
     if (words[0] == "nameserver" && words.size() > 1 && is_address(words[1])) {
@@ -134,17 +134,16 @@ NameService::Answer NameService::AskServer(const std::string& server, const std:
   std::vector<pollfd> sockets;
   std::string no_file = "/dev/null";
   ares_options options{};
-  options.flags = ARES_FLAG_EDNS | (uses_tcp_ ? ARES_FLAG_USEVC : 0);
-  options.ednspsz = kMaxUdpResponse;
+  // With EDNS, c-ares would send a cookie, and drop the responses of routers that mishandle it.
+  options.flags = uses_tcp_ ? ARES_FLAG_USEVC : 0;
   options.timeout = static_cast<int>(std::chrono::milliseconds(timeout_).count());
   options.tries = 1;
   options.udp_port = options.tcp_port = port_;
   options.resolvconf_path = no_file.data();
   options.sock_state_cb = OnDnsSocket;
   options.sock_state_cb_data = &sockets;
-  const int given = ARES_OPT_FLAGS | ARES_OPT_EDNSPSZ | ARES_OPT_TIMEOUTMS | ARES_OPT_TRIES |
-                    ARES_OPT_UDP_PORT | ARES_OPT_TCP_PORT | ARES_OPT_RESOLVCONF |
-                    ARES_OPT_SOCK_STATE_CB;
+  const int given = ARES_OPT_FLAGS | ARES_OPT_TIMEOUTMS | ARES_OPT_TRIES | ARES_OPT_UDP_PORT |
+                    ARES_OPT_TCP_PORT | ARES_OPT_RESOLVCONF | ARES_OPT_SOCK_STATE_CB;
   ares_channel channel = nullptr;
   if (library_status != 0 || ::ares_init_options(&channel, &options, given) != 0) return {};
   const std::unique_ptr<ares_channeldata, decltype(&::ares_destroy)> owner(channel,
@@ -195,7 +194,7 @@ NameService::Answer NameService::Search(const std::string& name) const {
     if (!addresses.empty()) break;
   }
   stop.request_stop();
-  return has_failed && addresses.empty() ? Answer() : addresses;
+  return has_failed && relies_on_dns_ && addresses.empty() ? Answer() : addresses;
 }
 
 NameService::Answer NameService::Resolve(const std::string& name) const {

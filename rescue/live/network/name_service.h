@@ -55,7 +55,8 @@ class NameService {
   std::chrono::seconds timeout_{5};
   bool uses_tcp_ = false;
   bool prefers_dns_ = false;
-  mutable std::mutex mutex_;  // guards slow_lookups_
+  bool relies_on_dns_ = true;  // otherwise the machine is not expected to have a name server
+  mutable std::mutex mutex_;   // guards slow_lookups_
   mutable std::map<std::string, Remembered> slow_lookups_;
 };
 

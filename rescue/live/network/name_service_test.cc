@@ -29,6 +29,7 @@ struct DnsQuestion {
   std::string name;  // with a final dot
   bool is_ipv6 = false;
   bool is_tcp = false;
+  bool has_edns = false;
 };
 
 // Two name servers. The one at 127.0.0.N answers with 10.0.0.N and ::N.
@@ -85,6 +86,7 @@ class NameServers {
       end += length;
     }
     question.is_ipv6 = query[end + 1] == ns_t_aaaa;
+    question.has_edns = query[NS_HFIXEDSZ - 1] != 0;  // the number of additional records
     const DnsFlags flags = decide_(question);
     if (flags == kSilence) return;
     std::string response = query.substr(0, 2) +
@@ -179,6 +181,19 @@ TEST_CASE("DnsUsesTcpAfterTruncationOrIfItIsConfigured") {
   CHECK(FirstAddress(servers.Client(), "large") == "10.0.0.1");
   CHECK(FirstAddress(servers.Client()) == "unknown");
   CHECK(FirstAddress(servers.Client({.resolver = "options use-vc"})) == "10.0.0.1");
+}
+
+TEST_CASE("ARouterThatMishandlesEdnsGetsNone") {
+  const NameServers servers(
+      [](const auto& asked) { return asked.has_edns ? kNoSuchName : kFound; });
+  CHECK(FirstAddress(servers.Client()) == "10.0.0.1");
+}
+
+TEST_CASE("AMachineThatUsesOnlyItsHostsFileHasNoDnsOutage") {
+  const NameServers servers([](const auto&) { return kServerFailure; });
+  CHECK(FirstAddress(servers.Client({.nsswitch = "hosts: files"})) == "unknown");
+  CHECK(FirstAddress(servers.Client({.nsswitch = "hosts: files dns"})) == "no answer");
+  CHECK(FirstAddress(servers.Client({.nsswitch = "hosts: resolve files"})) == "no answer");
 }
 
 TEST_CASE("EachAttemptAsksEveryNameServer") {

@@ -54,7 +54,15 @@ def slow_name_servers(lab):
         check(error.get("code") == "members-answer", "with %r, apply gives %s" % (servers, error))
     write_file("/etc/resolv.conf", silent + "options timeout:1\n")
     diagnosis = lab.rescue.run("diagnose", own.data, "--json").json()["diagnosis"]
-    check("does not resolve" in diagnosis["cluster"] and diagnosis["causes"][0]["cure"] != "apply", str(diagnosis))
+    check("DNS server fails" in diagnosis["cluster"] and diagnosis["causes"][0]["cure"] != "apply", str(diagnosis))
+
+    # A corrupt member needs a repair, so now its advice depends on the others.
+    os.truncate(own.data + "/member/snap/db", 0)
+    for server, is_down in (("nameserver 127.0.1.9\n", True), (dns.serve("127.0.1.5", lambda _: []), False)):
+        write_file("/etc/resolv.conf", server)
+        diagnosis = lab.rescue.run("diagnose", own.data, "--json").json()["diagnosis"]
+        check(("DNS server fails" in diagnosis["cluster"]) == is_down, str(diagnosis))
+        check(diagnosis["if_yes"][-1]["action"] == ("plan" if is_down else "apply"), str(diagnosis))
 
 
 @scene(only=is_usual)
