@@ -176,11 +176,7 @@ Steps GetPastCorruptLeader(const RejoinFacts& facts, const ClusterPeer& leader) 
   const bool can_hand_over = successor != nullptr && facts.has_etcdctl &&
                              facts.is_etcdctl_portable && facts.etcdctl_on == NameOf(leader.member);
   if (!can_hand_over) return {DiagnosisOf(leader.member)};
-  return ThenRejoin(facts,
-                    {{.sentence = fmt::format("make {} the leader", NameOf(successor->member)),
-                      .command = fmt::format("{} move-leader {}", facts.etcdctl,
-                                             raftlog::FormatMemberId(successor->member.id)),
-                      .place = StepPlace::On(facts.etcdctl_on)}});
+  return HandOverSteps(facts, successor->member);
 }
 
 Status CheckClusterState(const RejoinFacts& facts) {
@@ -348,6 +344,17 @@ Step MemberRemovalStep(const RejoinFacts& facts, const raftlog::Member& member,
           .place = facts.etcdctl_on.empty() ? StepPlace() : StepPlace::On(facts.etcdctl_on),
           .action = Action::kRemoveMember,
           .members = {NameOf(member)}};
+}
+
+Steps HandOverSteps(const RejoinFacts& facts, const raftlog::Member& successor) {
+  const std::string etcdctl = facts.is_etcdctl_portable ? facts.etcdctl : "etcdctl";
+  Steps steps = ThenRejoin(
+      facts,
+      {{.sentence = fmt::format("make {} the leader", NameOf(successor)),
+        .command = fmt::format("{} move-leader {}", etcdctl, raftlog::FormatMemberId(successor.id)),
+        .place = StepPlace::On(facts.etcdctl_on)}});
+  if (steps.size() > 1) steps.back().place = StepPlace::Here();
+  return steps;
 }
 
 RejoinPhase PhaseOf(const RejoinFacts& facts) {

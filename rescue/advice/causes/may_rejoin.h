@@ -117,6 +117,9 @@ Status MayRejoinOnNode(const RejoinFacts& facts);
 // only those of MayRejoinOnNode remain.
 Status MayRejoin(const RejoinFacts& facts);
 
+// Returns the steps that make `successor` the leader. RejoinFacts::etcdctl must ask the current one.
+Steps HandOverSteps(const RejoinFacts& facts, const raftlog::Member& successor);
+
 // Returns the step that replaces the leader if a CORRUPT alarm turns out to be its own. It is empty
 // unless the alarm's member is hidden, and another member can take over.
 Steps GetPastHiddenAlarm(const RejoinFacts& facts);

@@ -76,6 +76,11 @@ Status Membership::WaitForTurn() {
     causes::RejoinFacts facts = GatherFacts(local_, cluster, cluster.Find(old_id()));
     facts.rejoin.clear();
     Status allowed = causes::MayRejoin(facts);
+    if (allowed && plan_.corrupt_voters.contains(cluster.leader_id)) {
+      return Fail(ErrorKind::kRefused, "plan-stale",
+                  "rejoin: a corrupt member has become the leader since the plan was made",
+                  "run the same command again to see how to replace that leader");
+    }
     if (allowed) return true;
     if (allowed.error().code != causes::kMemberInTheWay) return Fail(allowed.error());
     const auto is_joining = [](const causes::ClusterPeer& other) {

@@ -4,6 +4,7 @@
 #include "rescue/advice/node/quota.h"
 #include "rescue/advice/procedures/steps.h"
 #include "rescue/etcd/inspect/findings.h"
+#include "rescue/etcd/inspect/identity.h"
 
 namespace rescue::rejoin {
 namespace {
@@ -141,7 +142,11 @@ causes::RejoinFacts GatherFacts(const LocalMember& local, const Cluster& cluster
                                 const ClusterMember* own) {
   causes::RejoinFacts facts = causes::GatherRejoinFacts(
       local, AsClusterToJoin(cluster), own != nullptr ? std::optional(own->member) : std::nullopt);
-  facts.etcdctl = node::Format(node::ResolveEtcdctl(local.host, cluster.leader().endpoint));
+  const std::string& endpoint = cluster.leader().endpoint;
+  node::Node host = local.host;
+  // Members on one machine differ in their ports.
+  if (host.clients && etcd::IsLoopback(endpoint)) host.clients->listen_urls = {endpoint};
+  facts.etcdctl = node::Format(node::ResolveEtcdctl(host, endpoint));
   facts.is_etcdctl_portable = node::IsEtcdctlPortable(local.host);
   if (own != &cluster.leader()) facts.etcdctl_on = causes::NameOf(cluster.leader().member);
   facts.rejoin = local.command;

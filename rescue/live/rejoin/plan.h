@@ -20,7 +20,7 @@ struct Plan {
   std::vector<std::string> peer_urls;
   std::uint64_t cluster_id = 0;
   std::vector<raftlog::Member> voters;     // the others that follow the leader
-  std::set<std::uint64_t> corrupt_voters;  // those of them that have a CORRUPT alarm
+  std::set<std::uint64_t> corrupt_voters;  // those of them with a CORRUPT alarm or wrong data
   raftlog::Member leader;
   std::uint64_t db_size = 0;  // of the leader
   // The cluster's entry for this machine. It is removed, unless the plan continues with it.

@@ -8,6 +8,7 @@
 #include "rescue/live/rejoin/local_etcd.h"
 #include "rescue/live/rejoin/member_files.h"
 #include "rescue/live/rejoin/new_member.h"
+#include "rescue/live/rejoin/source.h"
 #include "rescue/repair/datadir/ephemeral_data.h"
 
 namespace rescue::rejoin {
@@ -122,6 +123,7 @@ Status Rejoin::Observe(SecretBytes password) {
   ASSIGN_OR_RETURN(auto tls, live::LoadTls(live::ClientTlsFiles(target)));
   ASSIGN_OR_RETURN(auto endpoints, FindEndpoints(request_, machine_));
   client_.emplace(Credentials{std::move(tls), request_.user, std::move(password)});
+  if (!request_.user.empty()) local.host.login = request_.user;
   watcher_.emplace(*client_, local);
   ASSIGN_OR_RETURN(Cluster cluster, watcher_->Find(std::move(endpoints)));
   for (const ClusterMember& each : cluster.members) {
@@ -139,6 +141,10 @@ Status Rejoin::Observe(SecretBytes password) {
   }
   ASSIGN_OR_RETURN(Plan plan, MakePlan(local, cluster, health));
   local.follows_leader = health != Health::kDown;
+  const Steps comparison = causes::ComparisonSteps(plan.voters, plan.name, DiagnoseCommand(target));
+  if (plan.phase != causes::RejoinPhase::kCleanUp) {
+    RETURN_IF_ERROR(CheckSource(machine_, cluster, *watcher_, *client_, comparison, plan));
+  }
   if (!plan.continues()) {
     RETURN_IF_ERROR(StateLoss(cluster, own, plan));
     if (target.data) {
@@ -149,7 +155,7 @@ Status Rejoin::Observe(SecretBytes password) {
   // diagnose has no login, and does not read a corrupt member's keys. It would lead back here.
   outcome_.to_keep = request_.user.empty() && !plan.loss.is_corrupt
                          ? Steps{{.command = outcome_.diagnose, .action = Action::kDiagnose}}
-                         : causes::ComparisonSteps(plan.voters, plan.name, DiagnoseCommand(target));
+                         : comparison;
   machine_.data = {};
   local.peer_urls = plan.peer_urls;
   outcome_.unit = SystemdUnitOf(target);

@@ -443,5 +443,8 @@ def groups():
         group("leftover-marker", rejoin_meanwhile.leftover_marker),
         group("diverged-follower", rejoin_diverged.lacks_writes),
         group("diverged-leader", rejoin_diverged.lacks_writes, is_leader=True),
+        group("wrong-value-on-leader", rejoin_diverged.wrong_value_on_leader),
+        group("corrupt-page-on-voter", rejoin_diverged.corrupt_page_on_voter,
+              among=[each for each in versions.all_versions() if not each.startswith("3.4")]),
         group("other-compaction", rejoin_diverged.lacks_only_a_compaction),
         group("addresses-for-names", addresses_for_names)]

@@ -1,5 +1,5 @@
-"""Members that follow one leader, but were restored from different backups. Their hashes cannot be
-compared, and their own files show no damage."""
+"""Members that follow one leader, but have different data. One has a wrong value, or they were
+restored from different backups, so that their hashes cannot even be compared."""
 
 import concurrent.futures
 import contextlib
@@ -7,12 +7,15 @@ import itertools
 import json
 import os
 import pathlib
+import re
+import shlex
 import shutil
 import threading
 
 from bench import check, versions
 from etcdlab.client import EtcdError, revision_of
 from etcdlab.cluster import initial_cluster
+from etcdlab.waiting import wait_until
 from rejoin_lab import RejoinCluster
 
 
@@ -105,3 +108,57 @@ def lacks_only_a_compaction(bench, version):
             for member in 2 * cluster.members:
                 member.run("diagnose", member.data)
         return "members with equal keys are healthy, also while they write and compact"
+
+
+def wrong_value_on_leader(bench, version):
+    """Two voters disagree, so only the old data of the third member can show which one is right."""
+    with RejoinCluster(bench, version, is_aged=False) as cluster:
+        intact, wrong, broken = cluster.members
+        intact.client.put(b"/password", b"correct-horse")
+        cluster.written[b"/password"] = b"correct-horse"
+        wrong.wait_ready()
+        wrong.client.snapshot()  # commits the database
+        wrong.power_off()
+        database = pathlib.Path(wrong.data, "member/snap/db")
+        database.write_bytes(database.read_bytes().replace(b"correct-horse", b"correct-house"))
+        wrong.start()
+        wrong.wait_ready()
+        cluster.make_leader(wrong)
+        broken.wait_ready()
+        broken.power_off()
+
+        os.rename(broken.data, bench.path("old-data"))
+        steps = broken.check_refused("members-diverged", "--dry-run")["error"]["steps"]
+        check(steps[-1]["action"] == "compare", "without old data, the steps are %s" % steps)
+        os.rename(bench.path("old-data"), broken.data)
+
+        hand_over, again = broken.check_refused("members-diverged")["error"]["steps"]
+        check(again["action"] == "rejoin", str(again))
+        bench.tool(cluster.etcdctl, *shlex.split(hand_over["command"])[1:])
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            run = pool.submit(broken.rejoin, "--yes")
+            moved = broken.data + "/before-rejoin-1/member/snap"
+            wait_until("the old data to be moved", lambda: run.done() or os.path.exists(moved))
+            broken.start()
+            said = run.result().said
+        check("the data of %s differs" % wrong.name in said, said)
+        wrong.rejoin("--yes")
+        return cluster.check_whole(broken, freeze=True)
+
+
+def corrupt_page_on_voter(bench, version):
+    """etcd exits if a client has it hash that page, and the cluster would lose its quorum."""
+    with RejoinCluster(bench, version, is_aged=False) as cluster:
+        leader, voter, broken = cluster.members
+        cluster.make_leader(leader)
+        broken.power_off()
+        voter.wait_ready()
+        voter.client.snapshot()  # commits the database
+        with open(voter.data + "/member/snap/db", "r+b") as database:
+            for found in re.finditer(b"/first/17", database.read()):
+                database.seek(found.start() // 4096 * 4096)
+                database.write(bytes(4096))
+        process = voter.etcd.process
+        said = broken.rejoin("--dry-run").said
+        check("hash of %s could not be compared" % voter.name in said and process.poll() is None, said)
+    return "the voter is still running"
