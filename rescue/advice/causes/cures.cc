@@ -47,6 +47,7 @@ Cause WithInquiry(const Situation& s, Cause cause, std::string question) {
   cause.question = std::move(question);
   if (s.is_dns_down) {
     cause.if_yes = {OwnCommand(s, Action::kPlan, s.data.repair.options)};
+    if (!MayBeRepaired(s)) cause.if_yes.front().command.options.push_back({"--from", "BACKUP"});
     cause.steps = {OwnCommand(s, Action::kDiagnose)};
     cause.steps.front().sentence = "repair DNS, or add all members to /etc/hosts; then check again";
     return cause;

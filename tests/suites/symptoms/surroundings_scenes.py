@@ -62,7 +62,7 @@ def slow_name_servers(lab):
         write_file("/etc/resolv.conf", server)
         diagnosis = lab.rescue.run("diagnose", own.data, "--json").json()["diagnosis"]
         check(("DNS server fails" in diagnosis["cluster"]) == is_down, str(diagnosis))
-        check(diagnosis["if_yes"][-1]["action"] == ("plan" if is_down else "apply"), str(diagnosis))
+        check(diagnosis["if_yes"][-1]["action"] == ("plan" if is_down else "restore"), str(diagnosis))
 
 
 @scene(only=is_usual)
