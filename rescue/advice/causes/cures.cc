@@ -404,9 +404,10 @@ Cause WithRejoin(const Situation& s, Cause cause) {
   if (s.has_data() && !s.is_empty() && !s.data.corruption.any() && !own.keys &&
       !s.WeighAgainst(*s.home).parting.is_one_history() &&
       std::ranges::any_of(s.others, &MemberState::are_keys_hidden)) {
-    cause.details.emplace_back(
+    const bool rejoins = compat::Contains(s.commands.rejoin, Action::kRejoin, &Step::action);
+    cause.details.push_back(fmt::format(
         "its keys were not compared with the cluster's, which takes a login or a client "
-        "certificate; rejoin compares them first, and `compare` needs neither");
+        "certificate; {}`compare` needs neither", rejoins ? "rejoin compares them first, and " : ""));
   }
   // Data that cannot be repaired is no alternative to a cluster that was restored from a backup.
   if (has_more && !(is_foreign && s.data.repair.is_possible.is_no())) {

@@ -163,11 +163,9 @@ Detected NoVolume(const Situation& s) {
                                s.name),
         .evidence = fmt::format("no hostPath volume {} covers --data-dir {}", InConfiguration(s),
                                 s.access.no_volume),
-        .note = Say("if the container is running, save a snapshot before you change anything"),
-        .steps = Reconfigure(s,
-                             "put a copy of etcd's current data on the volume, and only then make "
-                             "--data-dir match the volume's mountPath " +
-                                 InConfiguration(s))};
+        .note = Say("if the container has newer data than the volume, first save a snapshot, and "
+                    "restore it on the volume"),
+        .steps = Reconfigure(s, "make --data-dir match the volume's mountPath " + InConfiguration(s))};
   }
   if (s.access.unmounted.empty() || s.responds()) return {};
   if (s.configuration.is_on_docker_volume && !s.is_copy) {

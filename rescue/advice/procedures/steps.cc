@@ -187,9 +187,7 @@ Steps BringBack(const Member& survivor, std::vector<Member> others, const node::
 
 Steps UntriedNote(const node::Node& host) {
   if (node::WasRunWithRealProgram(*host.kind)) return {};
-  return {{.sentence = fmt::format("these steps for {} follow its source code, and have not been "
-                                   "run with the real program",
-                                   host.kind->name)}};
+  return {{.sentence = fmt::format("these steps have not been run on a real {} node", host.kind->name)}};
 }
 
 node::NodeCommand HoldBack(const node::Node& host, const std::vector<Member>& removed) {

@@ -118,6 +118,7 @@ TEST_CASE("KubeadmsOwnCommandsBringAMemberBack") {
   const std::string step = TextOf(NextStep(Rescued("kubeadm")));
   CHECK(step.starts_with(
       "bring m2 back:\non m2: etcd-rescue rejoin\nfor a new or reinstalled machine:\n"
+      "there: test ! -e /var/lib/etcd || cp -a /var/lib/etcd /root/etcd-$(date +%s)\n"
       "there: kubeadm reset -f\nthere: etcd-rescue diagnose --expect no-data\nhere:  kubectl "
       "--kubeconfig=/etc/kubernetes/admin.conf delete node m2 --ignore-not-found\nhere:  k="));
   CHECK(!step.contains("etcdctl"));
@@ -260,6 +261,9 @@ TEST_CASE("NoKindOfNodeRunsWhatAMemberIsCalled") {
       INFO(step);
       // Its first line says in words what the commands do.
       step.erase(0, step.find('\n'));
+      // In the name of a report's file, underscores replace all that a shell could act on.
+      constexpr std::string_view kFileName = "__pwned__it_s__pwned_";
+      while (step.contains(kFileName)) step.erase(step.find(kFileName), kFileName.size());
       CHECK_FALSE(DoneByShell(step).contains("pwned"));
       CHECK_FALSE(step.contains(" --$"));
     };
