@@ -1,6 +1,12 @@
 #include "rescue/etcd/backup/archive.h"
 
+#include <zlib.h>
+
 #include <charconv>
+#include <filesystem>
+
+#include "rescue/common/base/step_list.h"
+#include "rescue/etcd/mvcc/keyspace.h"
 
 namespace rescue::backup {
 namespace {
@@ -27,8 +33,9 @@ constexpr Packer kPackers[] = {
     {"BZh", "bzip2", "bzip2 -dk {}"},
     {"\x04\x22\x4D\x18", "lz4", "lz4 -dk {}"},
     {"7z\xBC\xAF", "7z", "7z x {}"},
-    {"Salted__", "openssl enc", "openssl enc -d -aes-256-cbc -pbkdf2 -in {} -out snapshot.db"},
-    {"age-encryption.org", "age", "age -d -i KEYFILE -o snapshot.db {}"},
+    {"Salted__", "openssl enc",
+     "test ! -e snapshot.db && openssl enc -d -aes-256-cbc -pbkdf2 -in {} -out snapshot.db"},
+    {"age-encryption.org", "age", "test ! -e snapshot.db && age -d -i KEYFILE -o snapshot.db {}"},
     // Its first bytes tell of a passphrase, or of an RSA or elliptic key.
     {"-----BEGIN PGP", kGnuPg, kDecrypt},
     {"\x8C\x0D", kGnuPg, kDecrypt},
@@ -44,12 +51,47 @@ std::unexpected<Error> Packed(std::string_view shown, std::string_view how,
       "unpack the file, then restore from the result: " + AsCommand(command));
 }
 
-std::unexpected<Error> IsDataDirectory(std::string_view shown, const Prose& how) {
-  return Fail(ErrorKind::kUsage, "data-directory",
-              fmt::format("restore from {}: this is not a snapshot but a whole data directory, "
-                          "which can be recovered without a restore",
-                          shown),
-              how);
+// The commands that unpack the archive {0} into the directory {1}.
+constexpr std::string_view kUnpackTar = "tar -xf {0} -C {1}";
+constexpr std::string_view kUnpackZip = "unzip -q {0} -d {1}";
+// unzip needs the end of the archive, but gzip can read the first entry without it.
+constexpr std::string_view kUnpackFirstOfZip = "gzip -dc < {0} > {1}/snapshot.db";
+
+// The command fails if `directory` exists, so it cannot overwrite anything.
+Step UnpackStep(std::string sentence, std::string_view command, std::string_view archive,
+                const std::string& directory) {
+  // tar takes a relative name with a colon for a file on another host.
+  std::error_code error;
+  const std::string file = std::filesystem::exists(archive, error)
+                               ? std::filesystem::absolute(archive, error).string()
+                               : std::string(archive);
+  const std::string word = ShellWord(directory);
+  return {.sentence = std::move(sentence),
+          .command = fmt::format("mkdir -m 700 {} && {}", word,
+                                 fmt::format(fmt::runtime(command), ShellWord(file), word))};
+}
+
+Step PlanFromStep(std::string sentence, StepCommand plan, std::string from) {
+  plan.options.push_back({"--from", std::move(from)});
+  return {.sentence = std::move(sentence), .command = std::move(plan), .action = Action::kPlan};
+}
+
+// Returns the directory that has snap/, if the entry is a member's database. Like tar and unzip,
+// this keeps the path below the directory into which the archive is unpacked.
+std::optional<std::string> MemberDirectoryOf(const std::string& name) {
+  const auto path = std::filesystem::path("/" + name).lexically_normal();
+  if (!path.string().ends_with("/snap/db")) return std::nullopt;
+  return path.parent_path().parent_path().relative_path().string();
+}
+
+// Reads to the end, where a gzip stream has its checksum. Returns zip's CRC-32 of those bytes.
+Result<std::uint32_t> ReadRest(ByteSource& source) {
+  Bytes buffer(64 * kKiB);
+  for (uLong crc = 0;;) {
+    ASSIGN_OR_RETURN(const std::size_t count, source.Read(buffer));
+    if (count == 0) return static_cast<std::uint32_t>(crc);
+    crc = crc32_z(crc, reinterpret_cast<const Bytef*>(buffer.data()), count);
+  }
 }
 
 // Returns the name of the program whose output begins like this, or an empty string.
@@ -65,11 +107,10 @@ std::string_view PackerOf(std::string_view start) {
 // The entries of one archive that are backups, or may be.
 class ArchiveEntries {
  public:
-  ArchiveEntries(std::string_view shown, bool is_zip)
-      : shown_(shown),
-        unpack_((is_zip ? "unzip " : "tar -xf ") + ShellWord(shown)),
-        directory_option_(is_zip ? "-d" : "-C") {}
+  ArchiveEntries(std::string_view shown, std::string_view command, Unpacking unpacking)
+      : shown_(shown), command_(command), unpacking_(std::move(unpacking)) {}
 
+  // `options.limit` is the size of the entry.
   void Add(std::string_view name, ByteView first, const OpenOptions& options) {
     if (StartsAsBackend(first)) {
       snapshots_.emplace_back(name);
@@ -85,22 +126,32 @@ class ArchiveEntries {
   }
   bool has_snapshot() const { return !snapshots_.empty(); }
 
+  // Whether the archive's own checksum can be left unread.
+  bool has_sha256() const { return has_snapshot() && etcd::HasSnapshotTrailer(options_.limit); }
+  const OpenOptions& last_snapshot() const { return options_; }
+
   std::unexpected<Error> AskToUnpack(std::string_view reason) const {
-    return Fail(ErrorKind::kUsage, "packed", fmt::format("restore from {}: {}", shown_, reason),
-                "unpack the archive, then restore from the new directory: " +
-                    AsCommand(fmt::format("mkdir -m 700 unpacked && {} {} unpacked", unpack_,
-                                          directory_option_)));
+    return WithUnpacking(
+        {ErrorKind::kUsage, "packed", fmt::format("restore from {}: {}", shown_, reason)},
+        "unpack the archive, then restore from the new directory", command_);
+  }
+
+  // For an archive whose damage begins after a whole snapshot.
+  std::unexpected<Error> AskToSalvage(Error damage, std::string_view command) const {
+    std::string sentence =
+        "if you have no intact copy, unpack it, and ignore the error about its end";
+    if (has_snapshot() && !has_sha256()) sentence += "; no checksum can verify the result";
+    return WithUnpacking(std::move(damage), std::move(sentence), command);
   }
 
   Result<OpenOptions> OnlySnapshot() const {
     constexpr std::size_t kMaxNames = 10;
     if (!has_snapshot()) return RefuseWithoutSnapshot();
-    const std::string& first = snapshots_.front();
-    if (first.ends_with("member/snap/db")) {
-      const std::string directory = ParentPath(ParentPath(ParentPath(first)));
-      return IsDataDirectory(shown_, Offer("{}; then run: etcd-rescue plan {}", AsCommand(unpack_),
-                                           ShellWord(directory.empty() ? "." : directory)));
+    if (FindOnlyMember()) {
+      if (unpacking_.directory.empty()) return IsDataDirectory(shown_);
+      return WithUnpacking(IsDataDirectory(shown_).error(), "unpack the archive", command_);
     }
+    const std::string& first = snapshots_.front();
     std::vector<std::string> names = snapshots_;
     // OpenShift and others put an archive of certificates beside their snapshot.
     for (const auto& [name, reason] : opaque_) {
@@ -118,6 +169,30 @@ class ArchiveEntries {
   }
 
  private:
+  // Returns the member directory, if the archive has one and no snapshot outside of it.
+  std::optional<std::string> FindOnlyMember() const {
+    const auto is_beside_first = [&](const std::string& name) {
+      return ParentPath(name) == ParentPath(snapshots_.front());
+    };
+    if (!has_snapshot() || !std::ranges::all_of(snapshots_, is_beside_first)) return std::nullopt;
+    for (const std::string& name : snapshots_) {
+      if (auto member = MemberDirectoryOf(name)) return member;
+    }
+    return std::nullopt;
+  }
+
+  std::unexpected<Error> WithUnpacking(Error error, std::string sentence,
+                                       std::string_view command) const {
+    const auto member = FindOnlyMember();
+    std::string directory = member ? unpacking_.directory : "";
+    if (directory.empty()) directory = UnusedPath("unpacked");
+    error.steps = {UnpackStep(std::move(sentence), command, shown_, directory),
+                   PlanFromStep(member ? "then get the steps that move the result into place" : "",
+                                unpacking_.plan, JoinPath(directory, member.value_or("")))};
+    error.hint = InOneLine({error.steps.front()});
+    return Fail(std::move(error));
+  }
+
   std::unexpected<Error> RefuseWithoutSnapshot() const {
     if (!opaque_.empty()) {
       const auto& [name, reason] = opaque_.front();
@@ -130,8 +205,8 @@ class ArchiveEntries {
   }
 
   std::string_view shown_;
-  std::string unpack_;
-  std::string_view directory_option_;
+  std::string_view command_;
+  Unpacking unpacking_;
   std::vector<std::string> snapshots_;
   OpenOptions options_;
   std::vector<std::pair<std::string, std::string>> opaque_;  // with the reason
@@ -180,29 +255,74 @@ constexpr std::uint32_t kZipEntry = 0x02014b50;
 constexpr std::uint32_t kInExtra = ~std::uint32_t{0};
 constexpr std::string_view kIsZip64 = "the archive has the ZIP64 format";
 
-Result<Bytes> ZipDirectory(const ReadableFile& file, const ArchiveEntries& entries) {
-  constexpr std::uint64_t kMostComment = 64 * kKiB;
-  const std::uint64_t tail = std::min(file.size(), kMostComment + sizeof(ZipEnd));
-  ASSIGN_OR_RETURN(const Bytes end, ReadExactly(file, file.size() - tail, tail));
-  for (std::size_t at = end.size(); at-- > 0;) {
-    const auto found = ByteReader(ByteView(end).subspan(at)).Read<ZipEnd>();
-    if (!found || found->signature != kZipEnd) continue;
-    if (found->offset == kInExtra) return entries.AskToUnpack(kIsZip64);
-    if (found->size > kMiB) return entries.AskToUnpack("the archive has too many entries");
-    if (std::uint64_t{found->offset} + found->size > file.size()) break;
-    return ReadExactly(file, found->offset, found->size);
+constexpr std::uint16_t kDeflated = 8;
+
+Error CorruptZip(std::string_view shown, std::string_view code = "object-corrupt",
+                 ErrorKind kind = ErrorKind::kDataDamaged) {
+  return {kind, code,
+          fmt::format("restore from {}: the zip archive is truncated or corrupt", shown),
+          "download the file again, or use another backup"};
+}
+
+// The header in front of an entry's bytes.
+struct LocalEntry {
+  ZipFile file;
+  std::string name;
+  std::uint64_t start = 0;  // of those bytes
+};
+
+Result<LocalEntry> ReadLocalEntry(const ReadableFile& file, std::uint64_t offset) {
+  ASSIGN_OR_RETURN(const Bytes local, ReadExactly(file, offset, sizeof(ZipLocal)));
+  const ZipFile header = ByteReader(local).Read<ZipLocal>()->file;
+  offset += sizeof(ZipLocal);
+  ASSIGN_OR_RETURN(const Bytes name, ReadExactly(file, offset, header.name));
+  return LocalEntry{header, std::string(AsText(name)), offset + header.name + header.extra};
+}
+
+// Without the central directory, only the first entry can be unpacked.
+std::unexpected<Error> RefuseCutZip(const ReadableFile& file, std::string_view shown,
+                                    ArchiveEntries& entries) {
+  const Error cut = CorruptZip(shown, "no-backup", ErrorKind::kUsage);
+  const auto local = ReadLocalEntry(file, 0);
+  if (!local || local->start >= file.size() || MemberDirectoryOf(local->name)) return Fail(cut);
+  const bool is_deflated = local->file.method == kDeflated;
+  if (!is_deflated && local->file.size == 0) return Fail(cut);
+  OpenOptions options{is_deflated ? Compression::kDeflate : Compression::kNone, ~std::uint64_t{0},
+                      ""};
+  options.stored = {local->start, is_deflated ? 0U : std::uint32_t{local->file.size}};
+  const auto source = OpenObject(file, options);
+  const Bytes first = source->ReadUpTo(kFirstBytes).value_or(Bytes());
+  const auto rest = ReadRest(*source);
+  const bool is_whole = rest || rest.error().code == "object-trailing-bytes";
+  if (!is_whole || !StartsAsBackend(first)) return Fail(cut);
+  return entries.AskToSalvage(cut, kUnpackFirstOfZip);
+}
+
+std::optional<ZipEnd> FindZipEnd(ByteView tail) {
+  for (std::size_t at = tail.size(); at-- > 0;) {
+    const auto found = ByteReader(tail.subspan(at)).Read<ZipEnd>();
+    if (found && found->signature == kZipEnd) return *found;
   }
-  Error error = entries.AskToUnpack("the zip archive is truncated or corrupt").error();
-  error.code = "no-backup";
-  error.hint = "download the file again, or use another backup";
-  return Fail(std::move(error));
+  return std::nullopt;
 }
 
 Result<OpenOptions> FindInZip(const ReadableFile& file, const std::string& name,
-                              std::string_view shown) {
-  ArchiveEntries entries(shown, /*is_zip=*/true);
-  ASSIGN_OR_RETURN(const Bytes directory, ZipDirectory(file, entries));
+                              std::string_view shown, ArchiveSearch search,
+                              const Unpacking& unpacking) {
+  constexpr std::uint64_t kMostComment = 64 * kKiB;
+  ArchiveEntries entries(shown, kUnpackZip, unpacking);
+  const std::uint64_t tail_size = std::min(file.size(), kMostComment + sizeof(ZipEnd));
+  ASSIGN_OR_RETURN(const Bytes tail, ReadExactly(file, file.size() - tail_size, tail_size));
+  const auto end = FindZipEnd(tail);
+  if (end && end->offset == kInExtra) return entries.AskToUnpack(kIsZip64);
+  if (end && end->size > kMiB) return entries.AskToUnpack("the archive has too many entries");
+  if (!end || std::uint64_t{end->offset} + end->size > file.size())
+    return RefuseCutZip(file, shown, entries);
+  ASSIGN_OR_RETURN(const Bytes directory, ReadExactly(file, end->offset, end->size));
   ByteReader reader(directory);
+  // The directory has no checksum, so each entry must agree with its local header.
+  std::size_t agreeing = 0;
+  std::vector<std::pair<OpenOptions, std::uint32_t>> checksums;
   while (const auto entry = reader.Read<ZipEntry>()) {
     const ZipFile& packed = entry->file;
     const auto called = reader.Take(packed.name);
@@ -211,24 +331,35 @@ Result<OpenOptions> FindInZip(const ReadableFile& file, const std::string& name,
     if ((packed.flags & 1) != 0) return entries.AskToUnpack("the archive has a password");
     if (packed.size == kInExtra || packed.plain == kInExtra || entry->offset == kInExtra)
       return entries.AskToUnpack(kIsZip64);
-    ASSIGN_OR_RETURN(const Bytes local, ReadExactly(file, entry->offset, sizeof(ZipLocal)));
-    const ZipFile header = ByteReader(local).Read<ZipLocal>()->file;
+    ASSIGN_OR_RETURN(const LocalEntry local, ReadLocalEntry(file, entry->offset));
+    if (local.name == AsText(*called) && local.file.method == packed.method &&
+        (packed.size != 0 || packed.plain == 0)) {
+      ++agreeing;
+    }
+    std::string path(AsText(*called));
+    std::ranges::replace(path, '\\', '/');  // as some Windows programs write it
     OpenOptions options{Compression::kNone, packed.plain, name};
-    options.stored = {std::uint64_t{entry->offset} + sizeof(ZipLocal) + header.name + header.extra,
-                      packed.size};
-    constexpr std::uint16_t kDeflated = 8;
+    options.stored = {local.start, packed.size};
     if (packed.method == kDeflated) {
       options.compression = Compression::kDeflate;
     } else if (packed.method != 0) {
-      entries.AddOpaque(AsText(*called), "is compressed with a method other than deflate");
+      entries.AddOpaque(path, "is compressed with a method other than deflate");
       continue;
     }
     if (packed.size == 0) continue;
+    checksums.emplace_back(options, packed.checksum);
     const auto first = OpenObject(file, options)->ReadUpTo(kFirstBytes);
     if (first) {
-      entries.Add(AsText(*called), *first, options);
+      entries.Add(path, *first, options);
     } else {
-      entries.AddOpaque(AsText(*called), "is corrupt");
+      entries.AddOpaque(path, "is corrupt");
+    }
+  }
+  if (search == ArchiveSearch::kAllEntries && entries.has_snapshot() && !entries.has_sha256()) {
+    if (agreeing != end->entries[1]) return Fail(CorruptZip(shown));
+    for (const auto& [options, expected] : checksums) {
+      ASSIGN_OR_RETURN(const std::uint32_t crc, ReadRest(*OpenObject(file, options)));
+      if (crc != expected) return Fail(CorruptZip(shown));
     }
   }
   return entries.OnlySnapshot();
@@ -255,8 +386,36 @@ std::uint64_t TarNumber(std::string_view field) {
   return number;
 }
 
+std::string_view UpToZero(std::string_view field) { return field.substr(0, field.find('\0')); }
+
+// POSIX splits a long name into two fields. GNU's header has other data in place of the prefix.
+std::string TarName(std::string_view header) {
+  constexpr std::size_t kMagicEndAt = 262;
+  constexpr std::size_t kPrefixAt = 345;
+  const bool is_posix = header[kMagicEndAt] == '\0';
+  return JoinPath(is_posix ? UpToZero(header.substr(kPrefixAt, 155)) : "",
+                  UpToZero(header.substr(0, 100)));
+}
+
+// Returns the path in a pax header, whose records are "LENGTH KEY=VALUE\n", or an empty string.
+std::string_view PaxPath(std::string_view records) {
+  constexpr std::string_view kKey = " path=";
+  for (std::size_t length = 0;; records.remove_prefix(length)) {
+    const auto [end, error] = std::from_chars(records.begin(), records.end(), length);
+    const auto digits = static_cast<std::size_t>(end - records.begin());
+    if (error != std::errc() || length <= digits || length > records.size()) return {};
+    const std::string_view record = records.substr(digits, length - digits - 1);
+    if (record.starts_with(kKey)) return record.substr(kKey.size());
+  }
+}
+
+std::uint64_t InWholeBlocks(std::uint64_t size) {
+  return (size + kTarBlock - 1) / kTarBlock * kTarBlock;
+}
+
 Result<OpenOptions> FindInTar(const ReadableFile& file, OpenOptions options, std::string_view shown,
-                              ArchiveSearch search) {
+                              ArchiveSearch search, const Unpacking& unpacking) {
+  constexpr std::uint64_t kMaxNameEntry = 64 * kKiB;
   options.limit = ~std::uint64_t{0};
   const auto source = OpenObject(file, options);
   std::uint64_t position = 0;  // of `source`
@@ -275,33 +434,65 @@ Result<OpenOptions> FindInTar(const ReadableFile& file, OpenOptions options, std
     position += count;
     return source->ReadUpTo(count);
   };
-  ArchiveEntries entries(shown, /*is_zip=*/false);
-  std::uint64_t at = 0;
-  for (std::size_t count = 0; count < kMostEntries; ++count) {
-    ASSIGN_OR_RETURN(const Bytes header, read(at, kTarBlock));
-    if (!StartsAsTar(header)) return entries.OnlySnapshot();
-    const std::string_view text = AsText(header);
-    const std::string name(text.substr(0, std::min<std::size_t>(text.find('\0'), 100)));
-    constexpr std::size_t kSizeAt = 124;
-    constexpr std::size_t kTypeAt = 156;
-    const std::uint64_t size = TarNumber(text.substr(kSizeAt, 12));
-    if (text[kTypeAt] == 'S' || name.contains("GNUSparseFile"))
-      return entries.AskToUnpack(Printable(name, 200) + " is stored as a sparse file");
-    at += kTarBlock;
-    if (text[kTypeAt] == '0' || text[kTypeAt] == '\0') {
-      ASSIGN_OR_RETURN(const Bytes first, read(at, std::min<std::uint64_t>(size, kFirstBytes)));
-      options.plain = {at, size};
-      options.limit = size;
-      entries.Add(name, first, options);
+  ArchiveEntries entries(shown, kUnpackTar, unpacking);
+  const auto scan = [&]() -> Result<OpenOptions> {
+    std::uint64_t at = 0;
+    std::string long_name;  // of the next entry
+    for (std::size_t count = 0; count < kMostEntries; ++count) {
+      ASSIGN_OR_RETURN(const Bytes header, read(at, kTarBlock));
+      if (!StartsAsTar(header)) {
+        // A header that is not all zeros may be the corrupt one of another snapshot.
+        const bool needs_checksum = !entries.has_sha256() || !IsZero(header);
+        if (needs_checksum && options.compression != Compression::kNone)
+          RETURN_IF_ERROR(ReadRest(*source));
+        return entries.OnlySnapshot();
+      }
+      const std::string_view text = AsText(header);
+      constexpr std::size_t kSizeAt = 124;
+      constexpr std::size_t kTypeAt = 156;
+      const std::uint64_t size = TarNumber(text.substr(kSizeAt, 12));
+      const char type = text[kTypeAt];
+      const std::uint64_t start = at + kTarBlock;
+      at = start + InWholeBlocks(size);
+      if (type == 'L' || type == 'x') {
+        ASSIGN_OR_RETURN(const Bytes content, read(start, std::min(size, kMaxNameEntry)));
+        long_name = type == 'L' ? UpToZero(AsText(content)) : PaxPath(AsText(content));
+        continue;
+      }
+      const std::string name = long_name.empty() ? TarName(text) : std::exchange(long_name, {});
+      if (type == 'S' || name.contains("GNUSparseFile"))
+        return entries.AskToUnpack(Printable(name, 200) + " is stored as a sparse file");
+      if (type == '0' || type == '\0') {
+        ASSIGN_OR_RETURN(const Bytes first,
+                         read(start, std::min<std::uint64_t>(size, kFirstBytes)));
+        options.plain = {start, size};
+        options.limit = size;
+        entries.Add(name, first, options);
+      }
+      if (search == ArchiveSearch::kFirstSnapshot && entries.has_snapshot())
+        return entries.OnlySnapshot();
     }
-    if (search == ArchiveSearch::kFirstSnapshot && entries.has_snapshot())
-      return entries.OnlySnapshot();
-    at += (size + kTarBlock - 1) / kTarBlock * kTarBlock;
-  }
-  return entries.AskToUnpack("the archive has too many entries");
+    return entries.AskToUnpack("the archive has too many entries");
+  };
+  auto found = scan();
+  if (found || !entries.has_snapshot()) return found;
+  const std::string& code = found.error().code;
+  const Piece& snapshot = entries.last_snapshot().plain;
+  const bool is_usable =
+      code == "object-truncated" || (code == "object-corrupt" && entries.has_sha256());
+  if (!is_usable || position < snapshot.offset + InWholeBlocks(snapshot.size)) return found;
+  return entries.AskToSalvage(std::move(found).error(), kUnpackTar);
 }
 
 }  // namespace
+
+std::string UnusedPath(const std::string& wanted) {
+  std::string path = wanted;
+  std::error_code error;
+  for (int number = 2; std::filesystem::exists(path, error); ++number)
+    path = fmt::format("{}-{}", wanted, number);
+  return path;
+}
 
 bool StartsAsBackend(ByteView first_bytes) {
   // A page's header, then the meta page's magic number (../bolt/FORMAT.md).
@@ -311,12 +502,13 @@ bool StartsAsBackend(ByteView first_bytes) {
 }
 
 Result<OpenOptions> FindSnapshot(const ReadableFile& file, const std::string& name,
-                                 std::string_view shown, ArchiveSearch search) {
+                                 std::string_view shown, ArchiveSearch search,
+                                 const Unpacking& unpacking) {
   OpenOptions options{Compression::kNone, file.size(), name};
   ASSIGN_OR_RETURN(Bytes first, OpenObject(file, options)->ReadUpTo(kFirstBytes));
   if (StartsAsBackend(first)) return options;
   std::string_view start = AsText(first);
-  if (start.starts_with(kZipMagic)) return FindInZip(file, name, shown);
+  if (start.starts_with(kZipMagic)) return FindInZip(file, name, shown, search, unpacking);
   for (const auto& [magic, packer, command] : kPackers) {
     if (!start.starts_with(magic)) continue;
     return Packed(shown, packer, fmt::format(fmt::runtime(command), ShellWord(shown)));
@@ -338,12 +530,24 @@ Result<OpenOptions> FindSnapshot(const ReadableFile& file, const std::string& na
     if (plain) first = *plain;
     is_unpacked = plain && options.compression == Compression::kGzip;
   }
-  if (StartsAsTar(first)) return FindInTar(file, options, shown, search);
+  if (StartsAsTar(first)) return FindInTar(file, options, shown, search, unpacking);
   if (const auto inner = PackerOf(AsText(first)); is_unpacked && !inner.empty()) {
     return Packed(shown, fmt::format("{}, and then with gzip", inner),
-                  fmt::format("gzip -dc {} > unpacked", ShellWord(shown)));
+                  fmt::format("test ! -e unpacked && gzip -dc {} > unpacked", ShellWord(shown)));
   }
   return options;
+}
+
+std::unexpected<Error> IsDataDirectory(std::string_view shown) {
+  const Steps steps = {
+      PlanFromStep("get the steps that move it into place", Unpacking().plan, std::string(shown))};
+  return WithSteps(
+      Fail(ErrorKind::kUsage, "data-directory",
+           fmt::format("restore from {}: this is not a snapshot but a whole data directory, "
+                       "which can be recovered without a restore",
+                       shown),
+           InOneLine(steps)),
+      steps);
 }
 
 Status RefuseDataDirectory(const FileView& files, const std::string& path, std::string_view shown) {
@@ -356,12 +560,7 @@ Status RefuseDataDirectory(const FileView& files, const std::string& path, std::
       return entry.type == FileType::kRegular && entry.name.ends_with(".db");
     });
     if (has_snapshot && !is_member) return {};
-    const std::string word = ShellWord(shown);
-    return IsDataDirectory(shown, Offer("{}[; or, to restore without the writes that exist only in "
-                                        "the WAL, use <--from> {}/{}]",
-                                        is_member ? "run `etcd-rescue plan` on the parent directory"
-                                                  : "run " + AsCommand("etcd-rescue plan " + word),
-                                        word, backend));
+    return IsDataDirectory(shown);
   }
   return {};
 }

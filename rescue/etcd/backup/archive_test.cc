@@ -1,5 +1,7 @@
 #include "rescue/etcd/backup/archive.h"
 
+#include <zlib.h>
+
 #include <catch2/catch_test_macros.hpp>
 
 #include "rescue/common/base/real_file_system.h"
@@ -23,41 +25,58 @@ void Put32(Bytes& to, std::uint64_t value) {
   Append(to, BytesOf(ul32(static_cast<std::uint32_t>(value))));
 }
 
-// As Go's archive/zip writes one file: its sizes stand behind it, and in the directory.
-Bytes Zip(const std::string& name, ByteView content, bool deflated = true, unsigned flags = 8) {
-  const Bytes packed = deflated ? Deflate(content, kNoHeader) : ToBytes(content);
-  const auto common = [&](Bytes& to, std::uint64_t packed_size, std::uint64_t size) {
-    Put16(to, 20);
-    Put16(to, flags);
-    Put16(to, deflated ? 8 : 0);
-    for (int i = 0; i < 2; ++i) Put32(to, 0);
-    Put32(to, packed_size);
-    Put32(to, size);
-    Put16(to, name.size());
-    Put16(to, 0);
-  };
+using Entries = std::vector<std::pair<std::string, Bytes>>;
+
+// With flag 8, as Go's archive/zip writes it, a file's sizes and CRC follow it in a data descriptor.
+Bytes Zip(const Entries& files, bool deflated = true, unsigned flags = 8) {
   Bytes zip;
-  Put32(zip, 0x04034b50);
-  common(zip, 0, 0);
-  Append(zip, AsBytes(name));
-  Append(zip, packed);
-  const std::size_t directory = zip.size();
-  Put32(zip, 0x02014b50);
-  Put16(zip, 20);
-  common(zip, packed.size(), content.size());
-  for (int i = 0; i < 3; ++i) Put16(zip, 0);
-  for (int i = 0; i < 2; ++i) Put32(zip, 0);
-  Append(zip, AsBytes(name));
-  const std::size_t size = zip.size() - directory;
+  Bytes directory;
+  for (const auto& [name, content] : files) {
+    const Bytes packed = deflated ? Deflate(content, kNoHeader) : content;
+    Bytes sizes;
+    Put32(sizes, crc32_z(0, reinterpret_cast<const Bytef*>(content.data()), content.size()));
+    Put32(sizes, packed.size());
+    Put32(sizes, content.size());
+    const auto common = [&, length = name.size()](Bytes& to, const Bytes& known) {
+      Put16(to, 20);
+      Put16(to, flags);
+      Put16(to, deflated ? 8 : 0);
+      Put32(to, 0);
+      Append(to, known);
+      Put16(to, length);
+      Put16(to, 0);
+    };
+    Put32(directory, 0x02014b50);
+    Put16(directory, 20);
+    common(directory, sizes);
+    for (int i = 0; i < 5; ++i) Put16(directory, 0);
+    Put32(directory, zip.size());
+    Append(directory, AsBytes(name));
+    const bool has_descriptor = (flags & 8) != 0;
+    Put32(zip, 0x04034b50);
+    common(zip, has_descriptor ? Bytes(sizes.size()) : sizes);
+    Append(zip, AsBytes(name));
+    Append(zip, packed);
+    if (!has_descriptor) continue;
+    Put32(zip, 0x08074b50);
+    Append(zip, sizes);
+  }
+  const std::size_t offset = zip.size();
+  Append(zip, directory);
   Put32(zip, 0x06054b50);
-  for (const int count : {0, 0, 1, 1}) Put16(zip, static_cast<std::uint64_t>(count));
-  Put32(zip, size);
-  Put32(zip, directory);
+  Put32(zip, 0);
+  for (int i = 0; i < 2; ++i) Put16(zip, files.size());
+  Put32(zip, directory.size());
+  Put32(zip, offset);
   Put16(zip, 0);
   return zip;
 }
 
-Bytes Tar(const std::vector<std::pair<std::string, Bytes>>& files) {
+Bytes Zip(const std::string& name, ByteView content, bool deflated = true, unsigned flags = 8) {
+  return Zip(Entries{{name, ToBytes(content)}}, deflated, flags);
+}
+
+Bytes Tar(const Entries& files) {
   Bytes tar;
   for (const auto& [name, content] : files) {
     std::string header(512, '\0');
@@ -71,6 +90,21 @@ Bytes Tar(const std::vector<std::pair<std::string, Bytes>>& files) {
   }
   tar.resize(tar.size() + 1024);
   return tar;
+}
+
+// A copy of member/snap/db, which has no SHA-256.
+Bytes CopiedDatabase(unsigned writes = 3) {
+  Bytes full = testing::FullContent(testing::SampleHistory(writes), writes + 1);
+  full.resize(full.size() - kSha256Size);
+  return full;
+}
+
+Result<Bytes> SnapshotIn(const Bytes& archive) {
+  const auto file = rescue::testing::MemoryFile(archive);
+  ASSIGN_OR_RETURN(OpenOptions options, FindSnapshot(*file, "a", "a"));
+  constexpr std::size_t kLimit = 128 * kKiB;
+  if (options.plain == Piece{}) options.limit = kLimit;
+  return OpenObject(*file, options)->ReadUpTo(kLimit);
 }
 
 struct Lying {
@@ -137,14 +171,114 @@ TEST_CASE("WhatIsNotTakenIsNamedWithTheCommandThatUnpacksIt") {
       folder.Refusal("login.html").message.ends_with("this is a text file, not an etcd database"));
   CHECK(folder.Refusal("locked.zip").message.find("a password") != std::string::npos);
   CHECK(folder.Refusal("state.db").code == "not-etcd");
-  CHECK(folder.Refusal("member.tar.gz").hint.text().ends_with("then run: etcd-rescue plan etcd"));
+  CHECK(folder.Refusal("member.tar.gz").hint.text().ends_with("plan DIR --from /b/member.tar.gz"));
   CHECK(folder.Refusal("empty.tar.gz").code == "no-backup");
   folder.Add("copy/member/snap/db", full);
-  CHECK(folder.Refusal("copy").hint.text().starts_with("run etcd-rescue plan /b/copy"));
+  CHECK(folder.Refusal("copy").hint.text().ends_with("plan DIR --from /b/copy"));
   CHECK(folder.Refusal("copy/member").code == "data-directory");
   // Kubespray's backup has both.
   folder.Add("copy/snapshot.db", testing::FullContent(history, 5));
   CHECK(folder.Restored("copy") == 5U);
+}
+
+TEST_CASE("AnArchivedDataDirectoryIsUnpackedIntoANewDirectory") {
+  const Bytes database = CopiedDatabase();
+  const Unpacking unpacking = {"/d.new", RescueCommand("plan", "/d")};
+  const std::pair<std::string, std::string> cases[] = {{"snap/db", "/d.new"},
+                                                       {"./snap/db", "/d.new"},
+                                                       {"member/snap/db", "/d.new/member"},
+                                                       {"/a/member/snap/db", "/d.new/a/member"},
+                                                       {"../member/snap/db", "/d.new/member"}};
+  for (const auto& [name, member] : cases) {
+    INFO(name);
+    const Entries entries = {{ParentPath(name) + "/0000000000000009.snap.db", database},
+                             {name, database}};
+    for (const Bytes& archive : {Tar(entries), Deflate(Tar(entries), kGzipWindow), Zip(entries)}) {
+      const auto found = FindSnapshot(*rescue::testing::MemoryFile(archive), "a", "/b/a b",
+                                      ArchiveSearch::kAllEntries, unpacking);
+      REQUIRE_FALSE(found);
+      CHECK(found.error().code == "data-directory");
+      const Steps& steps = found.error().steps;
+      REQUIRE(steps.size() == 2);
+      CHECK(steps[0].command.text() == (archive[0] == std::byte{'P'}
+                                            ? "mkdir -m 700 /d.new && unzip -q '/b/a b' -d /d.new"
+                                            : "mkdir -m 700 /d.new && tar -xf '/b/a b' -C /d.new"));
+      CHECK(steps[1].command.text() == "etcd-rescue plan /d --from " + member);
+    }
+  }
+  CHECK(SnapshotIn(Zip("member\\snap\\db", database)).error().code == "data-directory");
+  CHECK(SnapshotIn(Tar({{"etcd-snap/db", database}})) == database);
+}
+
+TEST_CASE("AFlippedBitInAnArchiveIsRefusedOrHarmless") {
+  const Bytes database = CopiedDatabase();
+  const Entries one = {{"db", database}, {"notes", Bytes(700)}};
+  const Entries two = {{"a", database}, {"b", CopiedDatabase(4)}};
+  const Entries member = {{"snap/db", database}};
+  // Only `one` can be restored as it is. The others would lose the newer database, or the WAL.
+  for (const Entries* const entries : {&one, &two, &member}) {
+    for (Bytes archive : {Deflate(Tar(*entries), kGzipWindow), Zip(*entries),
+                          Zip(*entries, /*deflated=*/false, /*flags=*/0)}) {
+      REQUIRE(SnapshotIn(archive).has_value() == (entries == &one));
+      constexpr std::size_t kEnds = 160;  // The headers are there. The middle is sampled.
+      std::size_t wrong = 0;
+      for (std::size_t at = 0; at < archive.size(); ++at) {
+        const bool is_header = at < kEnds || archive.size() - at < kEnds;
+        if (!is_header && at % (archive.size() / 50 + 1) != 0) continue;
+        const std::byte bit = std::byte{1} << (at % 8);
+        archive[at] ^= bit;
+        const auto read = SnapshotIn(archive);
+        if (read && StartsAsBackend(*read) && (entries != &one || *read != database)) ++wrong;
+        archive[at] ^= bit;
+      }
+      CAPTURE(entries->front().first, archive.size());
+      CHECK(wrong == 0);
+    }
+  }
+}
+
+TEST_CASE("ASnapshotWithItsOwnChecksumDoesNotNeedTheArchives") {
+  const Bytes full = testing::FullContent(testing::SampleHistory(3), 4);
+  for (const Bytes& content : {full, CopiedDatabase()}) {
+    Bytes tar = Tar({{"db", content}});
+    tar.resize(tar.size() + 8 * kKiB);
+    Bytes gzip = Deflate(tar, kGzipWindow);
+    gzip[gzip.size() - 8] ^= std::byte{1};
+    Bytes zip = Zip("db", content);
+    zip[AsText(zip).rfind("PK\x01\x02") + 16] ^= std::byte{1};
+    for (const Bytes& archive : {gzip, zip}) {
+      const auto read = SnapshotIn(archive);
+      CHECK((content == full ? read == full : !read && read.error().code == "object-corrupt"));
+    }
+  }
+}
+
+TEST_CASE("ZerosMayFollowTheLastGzipMember") {
+  const Bytes database = CopiedDatabase();
+  for (Bytes archive :
+       {Deflate(database, kGzipWindow), Deflate(Tar({{"db", database}}), kGzipWindow)}) {
+    archive.resize(archive.size() + 200 * kKiB);
+    CHECK(SnapshotIn(archive) == database);
+    archive.back() = std::byte{1};
+    const auto read = SnapshotIn(archive);
+    CHECK((!read && read.error().code == "object-trailing-bytes"));
+  }
+}
+
+TEST_CASE("OnlyAnArchiveThatIsCutAfterItsSnapshotIsWorthUnpacking") {
+  const Bytes full = testing::FullContent(testing::SampleHistory(3), 4);
+  const Entries entries = {{"db", full}, {"notes", ToBytes(ByteView(full).last(full.size() - 1))}};
+  const std::pair<Bytes, std::string> cases[] = {
+      {Deflate(Tar(entries), kGzipWindow), "tar -xf a -C unpacked"},
+      {Zip(entries), "gzip -dc < a > unpacked/snapshot.db"}};
+  for (const auto& [archive, command] : cases) {
+    const auto late = SnapshotIn(ToBytes(ByteView(archive).first(archive.size() - 60)));
+    REQUIRE_FALSE(late);
+    REQUIRE(late.error().steps.size() == 2);
+    CHECK(late.error().steps[0].command.text() == "mkdir -m 700 unpacked && " + command);
+    const auto early = SnapshotIn(ToBytes(ByteView(archive).first(archive.size() / 3)));
+    CHECK((!early && early.error().steps.empty()));
+  }
 }
 
 TEST_CASE("OfAFolderOfSnapshotsTheNewestIsTaken") {

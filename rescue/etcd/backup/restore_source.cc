@@ -21,7 +21,8 @@ Status SetBase(const std::string& path, Source& source) {
   ASSIGN_OR_RETURN(const auto stored, source.files->Open(path));
   const std::string shown =
       source.store ? NameBelow(source.label, source.root, path) : source.label;
-  ASSIGN_OR_RETURN(source.base, FindSnapshot(*stored, path, shown));
+  ASSIGN_OR_RETURN(source.base, FindSnapshot(*stored, path, shown, ArchiveSearch::kAllEntries,
+                                             source.options.unpacking));
   source.base_size = stored->size();
   ASSIGN_OR_RETURN(source.backend_bytes, DeclaredBackendSize(*stored, source.base));
   if (!source.base.is_bare()) {

@@ -6,6 +6,7 @@
 #include "rescue/common/base/base.h"
 #include "rescue/common/base/file.h"
 #include "rescue/common/base/watched_view.h"
+#include "rescue/etcd/backup/archive.h"
 #include "rescue/etcd/backup/chain.h"
 #include "rescue/etcd/backup/follow.h"
 #include "rescue/etcd/backup/snapshot_file.h"
@@ -17,6 +18,7 @@ namespace rescue::backup {
 struct SourceOptions {
   std::optional<std::uint64_t> to_revision;  // point in time; nothing: as far as it reaches
   bool accept_hash_mismatch = false;
+  Unpacking unpacking = {};
 
   bool operator==(const SourceOptions&) const = default;
 };

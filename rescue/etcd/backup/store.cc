@@ -11,7 +11,7 @@ namespace {
 
 // A delta every ten seconds for months.
 constexpr std::size_t kMaxEntries = 1'000'000;
-constexpr int kMaxDepth = 8;
+constexpr int kMaxDepth = 16;
 constexpr std::size_t kMaxForeign = 1000;
 constexpr std::size_t kEnoughBytes = 64;
 constexpr std::string_view kDeltaStart = "[{\"etcdEvent\"";
@@ -219,8 +219,8 @@ class Lister {
     }
     std::erase_if(catalogue_.passed_over, [&](const PassedOver& each) {
       const std::string& path = each.object.path;
-      const bool is_named = each.reason.code == "packed" || HasDate(LastName(path)) ||
-                            shapes.contains(WithoutDigits(path));
+      const bool is_named = each.reason.code == "packed" || each.reason.code == "data-directory" ||
+                            HasDate(LastName(path)) || shapes.contains(WithoutDigits(path));
       return !is_named || each.object.name.created <= newest;
     });
   }

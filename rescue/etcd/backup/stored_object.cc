@@ -326,20 +326,23 @@ class Decoded final : public ByteSource {
     return step;
   }
 
-  // A gzip file may have several members, as bgzip and `cat` write it (RFC 1952, 2.2).
+  // A gzip file may have several members, as bgzip and `cat` write it (RFC 1952, 2.2). It may also
+  // end with zeros, with which bsdtar and tape drives fill their last block.
   Status EndMember() {
-    ended_ = stored_position() == end_;
-    if (ended_) return {};
-    if (input_.empty()) RETURN_IF_ERROR(Refill());
-    if (options_.compression == Compression::kGzip && AsText(input_).starts_with('\x1F')) {
+    const std::uint64_t rest = end_ - stored_position();
+    if (input_.empty() && rest > 0) RETURN_IF_ERROR(Refill());
+    const bool is_gzip = options_.compression == Compression::kGzip;
+    if (is_gzip && AsText(input_).starts_with('\x1F')) {
       decoder_ = std::make_unique<Inflate>(kGzipWindowBits);
       return {};
     }
-    return Fail(Broken(
-        "object-trailing-bytes", options_.name,
-        fmt::format("the file has {} after the end of the {} data",
-                    Plural(end_ - stored_position(), "# unexpected byte", "# unexpected bytes"),
-                    Name(options_.compression))));
+    while (is_gzip && !input_.empty() && IsZero(input_)) RETURN_IF_ERROR(Refill());
+    ended_ = stored_position() == end_;
+    if (ended_) return {};
+    return Fail(Broken("object-trailing-bytes", options_.name,
+                       fmt::format("the file has {} after the end of the {} data",
+                                   Plural(rest, "# unexpected byte", "# unexpected bytes"),
+                                   Name(options_.compression))));
   }
 
   // Leaves input_ empty at the end of the file.

@@ -99,7 +99,8 @@ TEST_CASE("EveryTruncationOfACompressedObjectIsNamed") {
 TEST_CASE("BytesBehindACompressedObjectAreRefused") {
   for (const auto compression : {Compression::kGzip, Compression::kZlib, Compression::kLzw}) {
     Bytes stored = Compress(Noise(900, 5), compression);
-    stored.push_back(std::byte{0});
+    // Only gzip may be padded with zeros.
+    stored.push_back(compression == Compression::kGzip ? std::byte{1} : std::byte{0});
     const auto expanded = Expand(stored, compression);
     REQUIRE_FALSE(expanded);
     CHECK(expanded.error().code == "object-trailing-bytes");
