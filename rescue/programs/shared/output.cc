@@ -19,6 +19,7 @@
 #include "rescue/common/base/json.h"
 #include "rescue/common/base/secret_bytes.h"
 #include "rescue/common/base/signals_wait.h"
+#include "rescue/common/base/step_list.h"
 #include "rescue/common/base/unique_fd.h"
 #include "rescue/programs/shared/progress_line.h"
 #include "rescue/repair/report/report.h"
@@ -74,7 +75,10 @@ void PrintErrorWithAdvice(const Error& error,
                             }) > 0;
   const bool has_next = compat::Contains(advice, "next", &report::AnswerLine::label);
   const bool next_changes_user = has_next && is_diagnosed && error.code == "permission";
-  if (!error.hint.empty() && !next_changes_user) {
+  const bool next_repeats_hint = has_next && !error.steps.empty() &&
+                                 error.steps.back().action == Action::kPlan &&
+                                 error.hint == InOneLine({error.steps.front()});
+  if (!error.hint.empty() && !next_changes_user && !next_repeats_hint) {
     talk.Lines({has_next ? report::TextLine("  hint: ", error.hint) : text.back()});
   }
   talk.Answer(advice);

@@ -93,6 +93,12 @@ std::vector<report::AnswerLine> LinesAfterRefusal(const RefusedCommand& refused,
     report::SaySteps("next", steps, next);
     return next;
   }
+  // These steps unpack a backup, or move a copy into place.
+  if (next.empty() && !error.steps.empty() &&
+      (error.code == "data-directory" || error.steps.back().action == Action::kPlan)) {
+    report::SaySteps("next", error.steps, next);
+    return next;
+  }
   if (!outcome.diagnosis || outcome.plan) return next;
   const causes::Cause& cause = outcome.diagnosis->first();
   const bool is_about_cluster =

@@ -69,7 +69,11 @@ TEST_CASE_METHOD(BegunRejoin, "DataThatWasMovedAsideIsFoundAndPutBack") {
   CHECK(found[0].path == kept);
   CHECK(live::OpenDirectory(found[0].path, {}, found[0].wal_path));
   CHECK(RemoveGuardSteps(target).empty());
-  CarryOut(PutBackSteps(target, ListCopies(target).at(0)));
+  const Steps steps = PutBackSteps(target, ListCopies(target).at(0));
+  CarryOut(steps);
+  CheckIsPutBack();
+  // NOLINTNEXTLINE(cert-env33-c, concurrency-mt-unsafe): pasting them again must change nothing
+  for (const Step& step : steps) CHECK(std::system((step.command.text() + " 2>&-").c_str()) != 0);
   CheckIsPutBack();
 }
 

@@ -4,12 +4,16 @@
 
 #include "rescue/common/base/linked_files.h"
 #include "rescue/common/edit/without_exchange.h"
+#include "rescue/etcd/backup/archive.h"
 #include "rescue/etcd/backup/restore_builder.h"
+#include "rescue/etcd/raftlog/log.h"
+#include "rescue/repair/datadir/etcd_user.h"
 #include "rescue/repair/datadir/rejoin_marker.h"
 
 namespace rescue::datadir {
 namespace {
 
+using backup::UnusedPath;
 using Origin = SetAside::Origin;
 
 // Bounds the work in a directory that holds very many copies.
@@ -63,29 +67,31 @@ bool PathExists(const std::string& path) {
   return std::filesystem::exists(path, error);
 }
 
-std::string UnusedPath(const std::string& wanted) {
-  std::string path = wanted;
-  for (int number = 2; PathExists(path); ++number) path = fmt::format("{}-{}", wanted, number);
-  return path;
-}
-
+// With -T, mv fails if `to` has any content. Without it, mv would move `from` into that directory.
 std::string MoveCommand(const std::string& from, const std::string& to) {
-  return fmt::format("mv {} {}", ShellWord(from), ShellWord(to));
+  return fmt::format("mv -T {} {}", ShellWord(from), ShellWord(to));
 }
 
-// For a member directory that is a mount point, or a WAL on other storage.
-Steps PutBackInPlace(const Target& target, const SetAside& copy) {
+// For a member directory that is a mount point, or a WAL on other storage. WAL files of both copies
+// have the same names, so this is one command, which fails at once if it is run again.
+std::string PutBackInPlace(const Target& target, const SetAside& copy) {
   const std::string member = RealPathOf(target) + "/member";
   const std::string wal = target.places.log_path.empty() ? member + "/wal" : target.places.log_path;
   const std::string old_wal = copy.wal_path.empty() ? copy.path + "/wal" : copy.wal_path;
   const std::string replaced_wal = UnusedPath(old_wal + "/replacement");
   // etcd creates member/snap when it starts, which it may still do until it is stopped.
-  return {{.command =
-               fmt::format("mkdir -p {} {}", ShellWord(member + "/snap"), ShellWord(replaced_wal))},
-          {.command = MoveCommand(member + "/snap", UnusedPath(copy.path + "/replacement"))},
-          {.command = MoveCommand(copy.path + "/snap", member + "/snap")},
-          {.command = fmt::format("mv {}/*.wal {}", ShellWord(wal), ShellWord(replaced_wal + "/"))},
-          {.command = fmt::format("mv {}/*.wal {}", ShellWord(old_wal), ShellWord(wal + "/"))}};
+  return fmt::format(
+      "mkdir {0} && mkdir -p {1} {2} && {3} && {4} && "
+      "find {2}/ -maxdepth 1 -name '*.wal' -exec mv -t {0} {{}} + && mv {5}/*.wal {2}/",
+      ShellWord(replaced_wal), ShellWord(member + "/snap"), ShellWord(wal),
+      MoveCommand(member + "/snap", UnusedPath(copy.path + "/replacement")),
+      MoveCommand(copy.path + "/snap", member + "/snap"), ShellWord(old_wal));
+}
+
+// The paths at which copies are prepared begin with this. It is on the data's file system.
+std::string StagingPrefix(const Target& target) {
+  const std::string data = RealPathOf(target);
+  return data + (IsMountPoint(data) ? "/unpacked" : ".unpacked");
 }
 
 }  // namespace
@@ -131,19 +137,80 @@ Steps PutBackSteps(const Target& target, const SetAside& copy) {
   if (target.volume != nullptr) return {};
   const std::string data = RealPathOf(target);
   const std::string member = data + "/member";
-  if (!copy.wal_path.empty() || IsMountPoint(member)) return PutBackInPlace(target, copy);
-  if (!PathExists(data) && LastName(copy.path) == "member") {
-    return {
-        {.command = fmt::format("mv -T {} {}", ShellWord(ParentPath(copy.path)), ShellWord(data))}};
-  }
+  if (!copy.wal_path.empty() || IsMountPoint(member))
+    return {{.command = PutBackInPlace(target, copy)}};
+  if (!PathExists(data) && LastName(copy.path) == "member")
+    return {{.command = MoveCommand(ParentPath(copy.path), data)}};
   Steps steps;
   if (!PathExists(data)) steps.push_back({.command = "mkdir -m 700 " + ShellWord(data)});
   if (PathExists(member)) {
     steps.push_back({.command = MoveCommand(member, UnusedPath(member + ".replaced"))});
   }
-  // -T fails if an etcd has created member/ since, where plain mv would move the copy into it.
-  steps.push_back({.command = fmt::format("mv -T {} {}", ShellWord(copy.path), ShellWord(member))});
+  steps.push_back({.command = MoveCommand(copy.path, member)});
   return steps;
+}
+
+std::string NewStagingDirectory(const Target& target) { return UnusedPath(StagingPrefix(target)); }
+
+Step MoveIntoPlaceStep(const Target& target, SetAside copy) {
+  const std::string data = RealPathOf(target);
+  const std::string member = data + "/member";
+  std::vector<std::string> commands;
+  if (copy.origin == Origin::kByHand && !copy.path.starts_with(StagingPrefix(target))) {
+    const std::string staging = NewStagingDirectory(target);
+    commands.push_back(fmt::format("mkdir -m 700 {0} && cp -RLp {1} {0}/member", ShellWord(staging),
+                                   ShellWord(copy.path)));
+    copy.path = staging + "/member";
+  }
+  if (!copy.wal_path.empty() || target.places.log != nullptr || IsMountPoint(member)) {
+    commands.push_back(PutBackInPlace(target, copy));
+  } else {
+    // etcd may still create member/ until it is stopped. The second mkdir fails in a second run.
+    const std::string replaced = UnusedPath(member + ".replaced");
+    commands.push_back(fmt::format("mkdir -p -m 700 {} {} && mkdir {} && {} && {}", ShellWord(data),
+                                   ShellWord(member), ShellWord(replaced),
+                                   MoveCommand(member, replaced), MoveCommand(copy.path, member)));
+  }
+  if (const auto user = FindEtcdUser(target)) {
+    const std::string& wal = target.places.log_path;
+    commands.push_back(fmt::format("chown -R {}:{} {}{}", user->uid, user->gid, ShellWord(data),
+                                   wal.empty() ? "" : " " + ShellWord(wal)));
+  }
+  return {.command = fmt::to_string(fmt::join(commands, " && "))};
+}
+
+Steps UseOnThisNodeStep(const Target& target, const raftlog::Member& member) {
+  if (target.volume != nullptr || target.places.host.unused_volume.is_known()) return {};
+  if (target.node && !target.is_copy() && target.node->layout.instead.empty()) {
+    const node::Layout& layout = target.node->layout;
+    if (layout.etcd || layout.pod || !layout.host.kind->data_directory.empty()) return {};
+  }
+  const auto files = MachineFiles();
+  std::string found;
+  for (const node::DataDirectory& entry : node::TakeInventory(*files).entries) {
+    const bool is_awaited = entry.role == node::Role::kAwaited;
+    if (!is_awaited && entry.role != node::Role::kInUse) continue;
+    std::error_code error;
+    if (std::filesystem::equivalent(entry.path(), target.name, error)) return {};
+    const auto& etcd = entry.layout.etcd;
+    // Every etcd that is given no name is called "default".
+    const bool has_its_name = etcd && etcd->name == member.name && member.name != "default";
+    const auto ids =
+        raftlog::ReadMetadata(*files, JoinPath(entry.layout.data_directory, etcd::kLogDirectory));
+    const bool has_its_id = ids && ids->node_id == member.id;
+    // A package that was installed and never used does not wait for data.
+    const bool needs_data =
+        is_awaited && (entry.is_enabled || entry.layout.host.moved_manifest.is_known() ||
+                       (etcd && etcd->name == member.name));
+    if (has_its_name || (found.empty() && !target.is_copy() && (has_its_id || needs_data)))
+      found = entry.path();
+  }
+  if (found.empty()) return {};
+  return {{.sentence = fmt::format("this node's etcd reads {}, and not this directory; get the "
+                                   "steps that move the data there",
+                                   Printable(found, 200)),
+           .command = RescueCommand("plan", ShellWord(found), {{"--from", RealPathOf(target)}}),
+           .action = Action::kPlan}};
 }
 
 }  // namespace rescue::datadir

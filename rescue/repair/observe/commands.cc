@@ -10,6 +10,7 @@
 #include "rescue/common/base/step_list.h"
 #include "rescue/repair/datadir/ephemeral_data.h"
 #include "rescue/repair/datadir/full_disk.h"
+#include "rescue/repair/datadir/set_aside.h"
 
 namespace rescue::observe {
 namespace {
@@ -57,6 +58,10 @@ void AddStartAndStop(const datadir::Target& target, const node::Node& host,
   commands.start = target.is_copy()
                        ? procedures::StartNodeStep(host, supervision.starts_at_boot, name)
                        : procedures::StartStep(host, datadir::StartsPod(target), name);
+  if (target.data && !target.is_copy()) {
+    if (Steps use = datadir::UseOnThisNodeStep(target, observed.self.member); !use.empty())
+      commands.start = std::move(use);
+  }
   const bool is_stopped_for_good = supervision.restarts.is_no() && !observed.process.is_running;
   // Stopping kubelet affects every pod of the node, and repairs work beside a crashing pod.
   const bool is_left_crashing =

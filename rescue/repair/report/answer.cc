@@ -209,6 +209,11 @@ void SayWarnings(const Outcome& outcome, const std::vector<Prose>& warnings, Lin
 void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& next, Lines& lines) {
   const etcd::Plan& plan = *outcome.plan;
   const std::string survivor = SurvivorOf(outcome);
+  if (plan.nothing_to_do() && !outcome.into_place.empty()) {
+    lines.push_back({"", survivor + " is already a single-member cluster, but this is a copy."});
+    List(lines, "warning", plan.warnings);
+    return SaySteps("next", outcome.into_place, lines);
+  }
   if (HasOtherTrouble(outcome) && !outcome.prepares_disk()) {
     lines = CauseLines(*outcome.diagnosis);
     lines.push_back(

@@ -115,6 +115,7 @@ struct Planned : Inspected {
   std::vector<etcd::WayOut> ways_out;   // beside a restore, best first; may be empty
   etcd::PlanOptions options;            // with these, the same plan is made again
   std::vector<Prose> lasting_warnings;  // those that still need attention after an apply
+  Steps into_place;  // takes the place of starting etcd, if the node's etcd reads another directory
   // The members that earlier rescues have removed, and that have not come back yet.
   std::vector<raftlog::Member> missing_before;
   // Of a restore: the time and revision of the backup, and the recommended options that were added.

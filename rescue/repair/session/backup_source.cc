@@ -3,10 +3,15 @@
 #include <filesystem>
 
 #include "rescue/common/base/activity.h"
+#include "rescue/common/base/step_list.h"
 #include "rescue/etcd/backup/archive.h"
 #include "rescue/etcd/backup/keyspace_writer.h"
+#include "rescue/etcd/backup/member_base.h"
 #include "rescue/etcd/backup/sound_source.h"
+#include "rescue/etcd/compare/loss_text.h"
+#include "rescue/etcd/compare/read_keys.h"
 #include "rescue/etcd/plan/compaction.h"
+#include "rescue/repair/datadir/set_aside.h"
 #include "rescue/repair/report/answer.h"
 
 namespace rescue::session {
@@ -107,7 +112,102 @@ Result<etcd::Findings> InspectWithSource(const Request& request, const datadir::
   return InspectWithBackup(*target.data, std::move(options), source);
 }
 
+// Shell commands can reach both the backup and the data directory.
+bool AreOnThisMachine(const datadir::Target& target, const BackupOptions& options) {
+  return target.volume == nullptr &&
+         std::holds_alternative<PathHere>(ParseBackupPlace(options.from));
+}
+
+// `named` is a data directory or its member/.
+datadir::SetAside LocateCopy(const datadir::Target& target, const std::string& named) {
+  std::error_code error;
+  std::filesystem::path path = std::filesystem::canonical(named, error);
+  if (std::filesystem::exists(path / etcd::kBackendPath, error)) path /= "member";
+  for (datadir::SetAside& copy : datadir::ListCopies(target)) {
+    if (std::filesystem::equivalent(copy.path, path, error)) return std::move(copy);
+  }
+  return {.path = path};
+}
+
+// The command that moves a copy into place asks for no consent, so its sentence states the loss.
+std::string DescribeMove(const datadir::Target& target, const datadir::SetAside& copy,
+                         const etcd::Findings* old) {
+  const std::string move = "move the copy into place";
+  if (!target.data->Stat("member")) return move;
+  const auto describe = [](const FileView& data, const etcd::Findings& findings) {
+    etcd::Copy described = etcd::DescribeCopy(data, findings, "");
+    described.keys = etcd::ReadKeys(data, findings);
+    return described;
+  };
+  const auto data = datadir::OpenSetAside(target, copy);
+  const auto findings =
+      data ? etcd::Inspect(**data, {.check_backend = false, .progress = {}}) : Fail(data.error());
+  const std::string aside = move + ", and set the current data aside";
+  if (old == nullptr || !findings) return aside + ", which may be newer";
+  const etcd::OwnPart lost =
+      etcd::FindParting(describe(*target.data, *old), describe(**data, *findings)).first;
+  if (lost.none() && !lost.loses_deleted()) return aside;
+  return fmt::format("{}, which loses {}", aside, etcd::DescribeLoss(lost, "the copy"));
+}
+
+Steps StepsForCopy(const datadir::Target& target, const std::string& named,
+                   const etcd::Findings* old) {
+  const datadir::SetAside copy = LocateCopy(target, named);
+  Step plan = {.command = RescueCommand("plan", target.argument, target.options),
+               .action = Action::kPlan};
+  std::error_code error;
+  if (std::filesystem::equivalent(copy.path, JoinPath(target.name, "member"), error)) return {plan};
+  if (copy.wal_path.empty() && !std::filesystem::is_directory(copy.path + "/wal", error)) {
+    plan.sentence = "the copy has no WAL, so restore its database";
+    plan.command.options.push_back({"--from", copy.path + "/snap/db"});
+    return {plan};
+  }
+  Step move = datadir::MoveIntoPlaceStep(target, copy);
+  move.sentence = DescribeMove(target, copy, old);
+  return {move,
+          {.sentence = "if that has succeeded, find out how to start etcd on it",
+           .command = RescueCommand("diagnose", target.argument, target.options),
+           .action = Action::kDiagnose}};
+}
+
 }  // namespace
+
+Result<backup::Source> OpenForRestore(const datadir::Target& target, const BackupLocation& from,
+                                      const BackupOptions& options, const etcd::Findings* old) {
+  backup::SourceOptions content = options.content;
+  if (AreOnThisMachine(target, options))
+    content.unpacking.directory = datadir::NewStagingDirectory(target);
+  ASSIGN_OR_RETURN(auto source, backup::OpenSource(*from.files, from.path, options.from, content));
+  // The search of a directory may have found the database of a member whose WAL is beside it.
+  const std::string snap = ParentPath(source.base_path);
+  if (source.store && LastName(snap) == "snap" && !backup::NeedsBase(old) &&
+      from.files->Stat(JoinPath(ParentPath(snap), "wal"))) {
+    return backup::IsDataDirectory(backup::NameBelow(source.label, source.root, ParentPath(snap)));
+  }
+  return source;
+}
+
+Error WithStepsForCopy(const datadir::Target& target, const BackupLocation& from,
+                       const BackupOptions& options, const etcd::Findings* old, Error error) {
+  for (Step& step : error.steps) {
+    if (step.action != Action::kPlan) continue;
+    step.command.target = target.argument;
+    std::ranges::copy(target.options, std::back_inserter(step.command.options));
+  }
+  if (error.code != "data-directory") return error;
+  if (!AreOnThisMachine(target, options)) {
+    error.steps.clear();
+    error.hint = Offer(
+        "make the copy and etcd's data directory available as paths on one machine, and run plan "
+        "there[; or give <--from> only the copy's snap/db, without the writes in its WAL]");
+    return error;
+  }
+  if (from.IsMemberDirectory()) error.steps = StepsForCopy(target, options.from, old);
+  error.hint = error.steps.back().action == Action::kPlan
+                   ? InOneLine({error.steps.front()})
+                   : Prose("move it into place, which also keeps the writes in its WAL");
+  return error;
+}
 
 bool BackupLocation::IsMemberDirectory() const {
   const auto status = files->Stat(path);

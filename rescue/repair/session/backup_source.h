@@ -18,6 +18,15 @@ struct BackupLocation {
 
 Result<BackupLocation> LocateBackup(const Request& request, const datadir::Target& target);
 
+// As backup::OpenSource, for a restore. If the backup is a data directory, or an archive of one, the
+// steps of the error "data-directory" lead to that data. `old` is the member; it may be null.
+Result<backup::Source> OpenForRestore(const datadir::Target& target, const BackupLocation& from,
+                                      const BackupOptions& options, const etcd::Findings* old);
+
+// Completes the steps of an error from opening that backup. They do not stop etcd.
+Error WithStepsForCopy(const datadir::Target& target, const BackupLocation& from,
+                       const BackupOptions& options, const etcd::Findings* old, Error error);
+
 // As etcd::Inspect, with the backup and its deltas as the supplement. If that may have copied the
 // member's damage, it goes back through the store's snapshots, and uses the one that supplies most.
 Result<etcd::Findings> InspectWithBackup(const FileView& data, etcd::InspectOptions options,

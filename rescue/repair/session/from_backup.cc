@@ -176,8 +176,7 @@ Status FromElsewhere::OpenSource(const Request& request, const datadir::Target& 
   if (from_.local != nullptr) {
     RETURN_IF_ERROR(datadir::RefuseInside(target.places, *from_.local, from_.path, options.from));
   }
-  ASSIGN_OR_RETURN(source_,
-                   backup::OpenSource(*from_.files, from_.path, options.from, options.content));
+  ASSIGN_OR_RETURN(source_, OpenForRestore(target, from_, options, old));
   // A second plan does not inspect a snapshot again that was sound.
   if (old != nullptr && source_.base_path != sound_snapshot_) {
     ASSIGN_OR_RETURN(source_, backup::FindSoundSource(*target.data, *old, source_));
@@ -265,6 +264,13 @@ Result<std::string> FromElsewhere::Plan(const Context& context, Place& place, Pl
   const datadir::Target& target = place.target();
   std::optional<etcd::Plan> finish;
   RETURN_IF_ERROR(datadir::RefuseUnfinished(target, &finish));
+  const auto& findings = result.findings;
+  const etcd::Findings* const old = findings.get();
+  if (Status opened = OpenSource(context.request, target, old); !opened) {
+    const Source& source = context.request.change.source;
+    if (source.kind() == Source::Kind::kBase) return Fail(std::move(opened).error());
+    return Fail(WithStepsForCopy(target, from_, source.backup(), old, std::move(opened).error()));
+  }
   if (target.places.log != nullptr) {
     // Two directories cannot change places in one step.
     const std::string inside = ShellWord(fmt::format(
@@ -278,9 +284,6 @@ Result<std::string> FromElsewhere::Plan(const Context& context, Place& place, Pl
                       AsCommand(fmt::format("mkdir -p {0} && cp -a {1}/. {0}/", inside,
                                             ShellWord(target.places.log_path)))));
   }
-  const auto& findings = result.findings;
-  const etcd::Findings* const old = findings.get();
-  RETURN_IF_ERROR(OpenSource(context.request, target, old));
   ReadBackupKeys(context.request, target, old);
   etcd::PlanOptions member = context.request.change.options;
   TakeFromNode(target, member);

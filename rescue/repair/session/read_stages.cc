@@ -1,5 +1,6 @@
 // Inspect, Plan and Rehearse (stages.h). Whatever can fail is meant to fail here.
 #include "rescue/repair/datadir/renamed_segments.h"
+#include "rescue/repair/datadir/set_aside.h"
 #include "rescue/repair/session/missing_members.h"
 #include "rescue/repair/session/stages.h"
 #include "rescue/repair/session/warnings.h"
@@ -79,11 +80,13 @@ Result<Planned> Plan(const Instance& instance, Inspected inspected) {
     RETURN_IF_ERROR(CheckNotCancelled(context));
     RETURN_IF_ERROR(instance.gate.Check(context.request, target, result));
     if (result.findings) RETURN_IF_ERROR(datadir::RefuseRenamedSegments(target, *result.findings));
-    RETURN_IF_ERROR(context.Do(
-        Stage::kPlan, [&] { return instance.change.Plan(context, instance.place, result); }));
+    Status planned = context.Do(
+        Stage::kPlan, [&] { return instance.change.Plan(context, instance.place, result); });
+    if (!planned) return Fail(instance.gate.GuardMove(std::move(planned).error()));
     // For a single member, the answer depends on whether the plan writes.
     RETURN_IF_ERROR(instance.gate.Check(context.request, target, result));
     AddNodeWarnings(target, result);
+    result.into_place = datadir::UseOnThisNodeStep(target, result.plan->cluster.survivor);
     result.missing_before = MissingBefore(target.journal, result.findings.get())
                                 .value_or(std::vector<raftlog::Member>());
     return {};

@@ -4,13 +4,14 @@ import fcntl
 import glob
 import json
 import os
+import shlex
 import shutil
 import socket
 import subprocess
 import time
 
 from etcdlab import check, dns, folder, namespaces, versions
-from lab import UNIT, write_file
+from lab import UNIT, WORK, write_file
 from node_scenes import zero_leaf
 from place_scenes import diagnosis_of
 from scene import scene
@@ -137,6 +138,59 @@ def no_move_over_another_clusters_data(lab):
         folder.copy_folder(member.data, copy)
         error = lab.rescue.run("apply", copy, "--yes", "--json").json()["error"]
         check(error["code"] == "other-directory" and ("mv -T" in error["hint"]) == (member is own), str(error))
+
+
+def follow_into_place(lab, member, source):
+    """Pastes each step twice beside the data, and returns their sentences."""
+    words, sentences = ["plan", member.data, "--from", source], ""
+    while words[0] == "plan":
+        error = lab.rescue.run(*words, "--json").json()["error"]
+        check(error["code"] in ("data-directory", "packed"), str(error))
+        for step in error["steps"]:
+            sentences += step["sentence"] + "\n"
+            if step["action"] == "other":
+                first, second = (lab.shell(f"cd {member.root}; {step['command']}") for _ in range(2))
+                check(first.returncode == 0 and second.returncode != 0, f"{step}: {first.stdout}")
+        words = shlex.split(error["steps"][-1]["command"])[1:]
+    check(diagnosis_of(lab, words[1])["diagnosis"]["cause"] == "stopped", "the steps do not end with the start")
+    return sentences
+
+
+@scene(only=is_usual)
+def copied_data_directory(lab):
+    member, = lab.start(1)
+    member.flags["backend-batch-interval"] = "1h"
+    member.restart()
+    lab.write("only-in-wal", 3)
+    member.kill()
+    member.user = "65534"
+    copy = lab.path("backup", "a" * 60, "b" * 60)
+    done = lab.shell(f"""mkdir -p {copy}; rm -f {member.data}/member/wal/*.tmp; cd {WORK}
+        truncate -s 1M {member.data}/member/wal/*.wal; cp -a {member.data}/member {copy}
+        for format in gnu pax ustar; do tar -czf $format.tgz --format=$format backup; done
+        tar -cf short.tar -C {copy}/member .; chown -R 65534 {member.data}""")
+    check(done.returncode == 0, done.stdout)
+    before = folder.fingerprint(copy)
+    check(f"plan {member.data} --from {copy}" in lab.rescue.run("plan", copy).stdout, "a copy needs no step")
+
+    def check_serves():
+        member.start()
+        lab.check_serves()
+        member.client.put(b"/newer", b"value")
+        member.stop()
+
+    check_serves()
+    check("which loses 1 key" in follow_into_place(lab, member, lab.path("gnu.tgz")), "the loss is not stated")
+    for name in ("pax.tgz", "ustar.tgz", "backup"):
+        check("loses" not in follow_into_place(lab, member, lab.path(name)), "a loss is made up")
+    check(lab.shell(f"grep -rq /newer {member.data}/member.replaced").returncode == 0, "the survivor is gone")
+    shutil.rmtree(member.data)
+    follow_into_place(lab, member, copy)
+    check_serves()
+    subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=700", "data", member.data], check=True)
+    follow_into_place(lab, member, lab.path("short.tar"))
+    check_serves()
+    check(folder.fingerprint(copy) == before, "the backup has changed")
 
 
 @scene(only=is_usual)
