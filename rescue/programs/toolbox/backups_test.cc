@@ -53,7 +53,7 @@ TEST_CASE("WhereAWholeDataDirectoryWasSavedWithTheSnapshotItIsTheSurvivor") {
   const auto [status, document] = Ask({"plan", saved + "/new", "--from", saved, "--name", "m3",
                                        "--peer-url", "http://10.0.0.3:2380"});
   CHECK(status == 2);
-  CHECK(document["error"]["hint"].get<std::string>().starts_with("run etcd-rescue plan " + saved));
+  CHECK(document["error"]["hint"].get<std::string>().ends_with(saved + "/member/snap/db"));
 }
 
 TEST_CASE("AWebAddressIsAnsweredWithTheCommandThatFetchesIt") {

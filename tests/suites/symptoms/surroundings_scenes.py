@@ -152,7 +152,8 @@ def follow_into_place(lab, member, source):
                 first, second = (lab.shell(f"cd {member.root}; {step['command']}") for _ in range(2))
                 check(first.returncode == 0 and second.returncode != 0, f"{step}: {first.stdout}")
         words = shlex.split(error["steps"][-1]["command"])[1:]
-    check(diagnosis_of(lab, words[1])["diagnosis"]["cause"] == "stopped", "the steps do not end with the start")
+    steps = lab.rescue.run(*words, "--json").json()["diagnosis"]["steps"]
+    check(steps[-1]["action"] == "start", f"the steps do not end with the start: {steps}")
     return sentences
 
 
@@ -171,7 +172,9 @@ def copied_data_directory(lab):
         tar -cf short.tar -C {copy}/member .; chown -R 65534 {member.data}""")
     check(done.returncode == 0, done.stdout)
     before = folder.fingerprint(copy)
-    check(f"plan {member.data} --from {copy}" in lab.rescue.run("plan", copy).stdout, "a copy needs no step")
+    for verb in ("plan", "diagnose"):
+        done = lab.rescue.run(verb, copy)
+        check(f"plan {member.data} --from {copy}" in done.stdout, "the copy stays where it is: " + done.describe())
 
     def check_serves():
         member.start()
@@ -180,7 +183,7 @@ def copied_data_directory(lab):
         member.stop()
 
     check_serves()
-    check("which loses 1 key" in follow_into_place(lab, member, lab.path("gnu.tgz")), "the loss is not stated")
+    check("which loses 2 keys" in follow_into_place(lab, member, lab.path("gnu.tgz")), "the loss is not stated")
     for name in ("pax.tgz", "ustar.tgz", "backup"):
         check("loses" not in follow_into_place(lab, member, lab.path(name)), "a loss is made up")
     check(lab.shell(f"grep -rq /newer {member.data}/member.replaced").returncode == 0, "the survivor is gone")
