@@ -68,7 +68,8 @@ Step UnpackStep(std::string sentence, std::string_view command, std::string_view
   const std::string word = ShellWord(directory);
   return {.sentence = std::move(sentence),
           .command = fmt::format("mkdir -m 700 {} && {}", word,
-                                 fmt::format(fmt::runtime(command), ShellWord(file), word))};
+                                 fmt::format(fmt::runtime(command), ShellWord(file), word)),
+          .destroys = Destroys::kNewDirectory};
 }
 
 Step PlanFromStep(std::string sentence, StepCommand plan, std::string from) {

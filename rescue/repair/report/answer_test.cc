@@ -170,6 +170,39 @@ TEST_CASE("ANewMachineGetsTheStepsOfTheNodeThatTheBackupComesFrom") {
             .starts_with("the distribution that created the backup is unknown; for kubeadm: "));
 }
 
+TEST_CASE("K0sGetsTheArchivesCertificatesBeforeItsFirstStart") {
+  Outcome outcome = Applied();
+  outcome.plan->cluster.former_id = 0;
+  outcome.backup.emplace();
+  outcome.host = node::NodeOfKind(node::KindOf("k0s"));
+  outcome.may_lack_certificates = true;
+  outcome.archive = "/old backups/k0s.tar.gz";
+  const std::string steps = TextOf(NextSteps(outcome).front());
+  CHECK_THAT(steps, ContainsSubstring("tar -xzf '/old backups/k0s.tar.gz' -C /var/lib/k0s pki\n"));
+  CHECK(steps.ends_with("\nhere:  systemctl start k0scontroller"));
+}
+
+TEST_CASE("TheStepsAfterARescueSayOnceIfTheyWereNeverRun") {
+  for (const node::NodeKind& kind : node::NodeKinds()) {
+    Outcome outcome = Applied();
+    outcome.host = node::testing::UsualNode(kind.name);
+    const std::string steps = StepsText(outcome);
+    INFO(kind.name << ":\n" << steps);
+    CHECK(steps.contains("have not been run") != node::WasRunWithRealProgram(kind));
+    CHECK(steps.find("have not been run") == steps.rfind("have not been run"));
+  }
+}
+
+TEST_CASE("ANewContainerAfterARescueGetsTheDataFirst") {
+  Outcome outcome = Applied();
+  outcome.host = node::testing::UsualNode("container");
+  outcome.host.in_layer = {{"/data", "/layer/data", "/volume"}};
+  etcd::CompactionSummary& compaction = outcome.plan->database.compaction.emplace();
+  compaction.size_after = compaction.quota = kGiB;
+  const std::string steps = StepsText(outcome);
+  CHECK(steps.find("cp -aT /layer/data /volume") < steps.find("--quota-backend-bytes"));
+}
+
 TEST_CASE("WhatFormerMembersMayHaveAcknowledgedIsSaid") {
   Outcome outcome = Applied();
   CHECK(Said(outcome).find("acknowledged") == std::string::npos);

@@ -87,11 +87,13 @@ std::string ChangeVersion(const Outcome& outcome) {
 
 // On a machine where nothing starts etcd yet. Kinds with a place of their own for it are known by that.
 Steps FirstStart(const Outcome& outcome) {
-  const node::Node& host = outcome.host;
+  node::Node host = outcome.host;
+  host.home.source = "the restored directory";
   if (const std::string other = OtherOrigin(outcome.origin, *host.kind); !other.empty())
     return {{.sentence = other}};
-  Steps steps = WithAction(Action::kStart, node::StepsFor(host, host.kind->procedures.first_start));
-  if (node::BootstrapsFromData(*host.kind)) {
+  Steps steps = WithAction(Action::kStart, node::StepsFor(host, host.kind->procedures.first_start,
+                                                          {{"archive", {outcome.archive}}}));
+  if (!host.kind->home.usual.empty()) {
     steps.push_back({.command = node::HowToStart(host).command.shell,
                      .place = StepPlace::Here(),
                      .action = Action::kStart});
@@ -239,7 +241,7 @@ std::vector<Steps> NextSteps(const Outcome& outcome) {
   const auto reconfigure = [&](std::string sentence) {
     if (!sentence.empty()) add(procedures::ReconfigureStep(host, std::move(sentence)));
   };
-  add(RescueOtherEtcd(outcome));
+  if (outcome.into_place.empty()) add(RescueOtherEtcd(outcome));
   const auto& manifest = outcome.node ? outcome.node->layout.etcd : std::nullopt;
   const Member survivor =
       procedures::AsItListens(plan.cluster.survivor, manifest ? &*manifest : nullptr);
@@ -267,13 +269,15 @@ std::vector<Steps> NextSteps(const Outcome& outcome) {
     say(keep_off + ": stop those VMs now, or the next step will unlock them too");
   }
   const std::size_t start_step = steps.size();
-  if (outcome.may_lack_certificates) {
+  if (!outcome.into_place.empty()) {
+    add(outcome.into_place);
+  } else if (outcome.may_lack_certificates) {
     if (is_elsewhere) say("start the node with the rescued disk, and install etcd-rescue on it");
     if (is_elsewhere || plan.cluster.former_id != 0) add(procedures::StopStep(host));
     add(FirstStart(outcome));
   } else if (outcome.leads != true) {
     const bool is_first_start =
-        outcome.new_machine && plan.cluster.former_id == 0 && !node::BootstrapsFromData(*host.kind);
+        outcome.new_machine && plan.cluster.former_id == 0 && host.kind->home.usual.empty();
     add(is_elsewhere ? procedures::StartNodeStep(host, outcome.supervision.starts_at_boot,
                                                  plan.cluster.survivor.name, "the rescued disk")
         : is_first_start

@@ -121,7 +121,8 @@ struct Planned : Inspected {
   // Of a restore: the time and revision of the backup, and the recommended options that were added.
   std::optional<backup::Moment> backup;
   std::string added;
-  bool may_lack_certificates = false;  // of the backup's K3s or RKE2 cluster
+  bool may_lack_certificates = false;  // of the backup's K3s, RKE2 or k0s cluster
+  std::string archive;                 // the backup's path, if it is a gzip file on the node
 };
 
 struct Rehearsed : Planned {

@@ -64,12 +64,14 @@ Status CheckMemory(const backup::Source& source) {
               "use a machine with more memory");
 }
 
-// K3s and RKE2 have the backup's certificates only if its cluster has run here, and has not rotated them.
+// A distribution has the backup's certificates only if its cluster has run here. K3s and RKE2 also
+// show whether it has rotated them since.
 bool MayLackCertificates(const datadir::Target& target, const backup::RestorePlan& restore) {
   const node::NodeKind& kind = *target.places.host.kind;
-  if (!node::BootstrapsFromData(kind) || restore.carries_log) return false;
+  if (kind.home.usual.empty() || restore.carries_log) return false;
   // The data may come from an earlier restore, and never have been started.
   if (!restore.parting || datadir::CanUndoRescue(target)) return true;
+  if (!node::BootstrapsFromData(kind)) return !restore.parting->has_common_past;
   const auto& lost = restore.parting->first.keys;
   const auto is_bootstrap = [&](const etcd::LostKey& key) {
     return key.name.starts_with(kind.keys_read_first);
@@ -335,6 +337,13 @@ Result<std::string> FromElsewhere::Plan(const Context& context, Place& place, Pl
   result.backup = source_.moment;
   result.added = restore_.added;
   result.may_lack_certificates = MayLackCertificates(target, restore_);
+  if (target.volume == nullptr && source_.base_path.ends_with("gz")) {
+    std::error_code error;  // The path stays empty if the operator has named a disk.
+    result.archive = std::filesystem::canonical(
+        source_.store ? backup::NameBelow(source_.label, source_.root, source_.base_path)
+                      : source_.label,
+        error);
+  }
   if (old != nullptr && result.ways_out.empty() &&
       (context.request.command == Command::kPlan || !restore_.plan.facts.loss.none())) {
     ASSIGN_OR_RETURN(result.ways_out, FindWaysBeside(target, *old, source_, restore_));

@@ -175,6 +175,9 @@ def copied_data_directory(lab):
     for verb in ("plan", "diagnose"):
         done = lab.rescue.run(verb, copy)
         check(f"plan {member.data} --from {copy}" in done.stdout, "the copy stays where it is: " + done.describe())
+    done = lab.rescue.run("apply", lab.path("new"), "--from", copy + "/member/snap/db", "--yes",
+                          "--name", member.name, "--peer-url", member.peer_url)
+    check(f"plan {member.data} --from {lab.path('new')}" in done.stdout and "start etcd" not in done.stdout, done.describe())
 
     def check_serves():
         member.start()
