@@ -2,6 +2,7 @@
 
 #include "rescue/advice/node/node_commands.h"
 #include "rescue/common/base/step_guard.h"
+#include "rescue/common/base/step_list.h"
 
 namespace rescue::procedures {
 namespace {
@@ -40,9 +41,9 @@ Steps LeaveLayerSteps(const node::Node& host) {
                        "with the container",
            .command = fmt::format("{} {} && sync", node::CommandFor(host, halt).shell,
                                   fmt::join(copies, " && "))},
-          {.sentence = fmt::format("give the new container the {} {}",
-                                   Plural(volumes.size(), "volume", "volumes"),
-                                   fmt::join(volumes, " and "))}};
+          Heading(fmt::format("give the new container the {} {} in the next step",
+                              Plural(volumes.size(), "volume", "volumes"),
+                              fmt::join(volumes, " and ")))};
 }
 
 Steps ReconfigureStep(const node::Node& host, std::string sentence) {

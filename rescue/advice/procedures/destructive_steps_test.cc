@@ -340,7 +340,7 @@ TEST_CASE("DataLeavesAContainersLayerBeforeItsFlagsChange") {
         "container:\n"
         "docker stop etcd && mkdir -p /var/lib/etcd-volumes && mkdir -m 700 "
         "/var/lib/etcd-volumes/etcd && cp -aT /layer/diff/data /var/lib/etcd-volumes/etcd && sync\n"
-        "give the new container the volume /var/lib/etcd-volumes/etcd:/data\n"
+        "give the new container the volume /var/lib/etcd-volumes/etcd:/data in the next step:\n"
         "create it again");
   host.ephemeral_storage = "a container that was started with --rm";
   host.in_layer.front().source.clear();

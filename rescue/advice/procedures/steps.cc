@@ -187,7 +187,8 @@ Steps BringBack(const Member& survivor, std::vector<Member> others, const node::
 
 Steps UntriedNote(const node::Node& host) {
   if (node::WasRunWithRealProgram(*host.kind)) return {};
-  return {{.sentence = fmt::format("these steps have not been run on a real {} node", host.kind->name)}};
+  return {{.sentence =
+               fmt::format("these steps have not been run on a real {} node", host.kind->name)}};
 }
 
 node::NodeCommand HoldBack(const node::Node& host, const std::vector<Member>& removed) {
