@@ -91,8 +91,9 @@ class Cluster:
                 member.machine.boot()
             member.is_lost = False
 
-    def fill_quota(self):
-        overwrite = f"{self.first.etcdctl} put /large $(head -c 90000 /dev/urandom | base64 -w0)"
+    def fill_quota(self, key="/large"):
+        """`key` is expanded by the shell for each write."""
+        overwrite = f"{self.first.etcdctl} put {key} $(head -c 90000 /dev/urandom | base64 -w0)"
         output = self.first.machine.must(f"while {overwrite} > /dev/null; do :; done")
         check("database space exceeded" in output, "the writes fail for another reason: " + output)
 

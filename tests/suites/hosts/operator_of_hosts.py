@@ -7,13 +7,16 @@ import shutil
 from answers import PLACE, Answer, bare, verb_of, without_number
 from cluster import BACKUP
 from etcdlab import LabError, check
+from etcdlab.waiting import wait_until
 
 MAX_ROUNDS = 8
-PROGRAM = r"(?:etcd-rescue|etcdctl\S*|systemctl|journalctl|docker|podman|tail|chown|ETCDCTL_\S+) "
+PROGRAM = r"(?:etcd-rescue|etcdctl\S*|systemctl|journalctl|docker|podman|tail|chown|mkdir|ETCDCTL_\S+) "
 COMMAND = re.compile(rf"(?:.*?: )??({PROGRAM}.*)")
 # The only client that watches is Patroni, and its case shows that it needs no restart.
 NEEDS_NO_ACTION = re.compile(r"never start |restart (all programs|the clients) that watch |nothing to do"
                              r"|for a new machine|take a new full snapshot")
+NEW_VOLUME = re.compile(r"give the new container the volume (\S+) in the next step:")
+QUOTA_FLAG = re.compile(r"--quota-backend-bytes=[0-9]+")
 SAVED_FILE = re.compile(r" > (\S+\.json)$")
 ON_THE_OTHERS = "on each of them: "
 SECONDS_TO_READ_A_LOG = 2
@@ -74,7 +77,7 @@ class Operator:
         verb = verb_of(command)
         if saved := SAVED_FILE.search(command):
             self._saved[saved[1]] = machine
-        elif verb in (*WRITING_VERBS, "compare") or verb == "diagnose" and "--expect" not in command:
+        elif verb in (*WRITING_VERBS, "compare", "next") or verb == "diagnose" and "--expect" not in command:
             check(status == 0 or answer["next"] or answer["override"], f"{command} has failed")
             # These two end with a diagnose, which the next round runs anyway.
             if verb != "diagnose" or status != 0:
@@ -116,6 +119,12 @@ class Operator:
                     shutil.copy(source.path("/root/" + name), machine.path("/root"))
         elif command := COMMAND.fullmatch(text):
             self.run(machine, command[1])
+        elif volume := NEW_VOLUME.fullmatch(text):
+            machine.must(f"sed -i 's|--name etcd|& -v {volume[1]}|' create")
+        elif text == "create the container again, with the higher quota":
+            quota = QUOTA_FLAG.findall(self.transcript)[-1]
+            machine.must(f"sed -i -E 's|{QUOTA_FLAG.pattern}|{quota}|' create && docker rm -f etcd && sh create")
+            wait_until("the new container", lambda: self.cluster.first.ask("get /kept/0")[0] == 0)
         elif text.startswith("wait"):
             self.cluster.write()
         else:

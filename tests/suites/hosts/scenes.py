@@ -113,6 +113,27 @@ def over_quota(operator):
     cluster.check_serves(cluster.members)
 
 
+def live_data_over_quota_without_volume(operator):
+    """Only a new container can have a higher quota, and it does not have the old one's layer."""
+    cluster = operator.cluster
+    machine = cluster.first.machine
+    for verb in ("check", "diagnose"):
+        operator.forget()
+        status, _ = operator.type(machine, "etcd-rescue " + verb)
+        check(operator.has_read("in the container's own layer"), verb + " does not mention the layer")
+        # With --rm, even a restart deletes the data, which check counts as a problem.
+        check(status == 0 or verb == "check" and operator.has_read("--rm"), f"{verb} exits with {status}")
+    cluster.fill_quota("/large/$(date +%s%N)")
+    count = "get --prefix /large/ --keys-only"
+    keys = cluster.first.ask(count)[1]
+    operator.repair(machine)
+    cluster.check_serves(cluster.members)
+    check(cluster.first.ask(count)[1] == keys, "large values were lost")
+    operator.forget()
+    operator.type(machine, "etcd-rescue diagnose")
+    check(not operator.has_read("own layer"), "the new container has no volume")
+
+
 def _lose_all_but_the_backup(cluster):
     cluster.save_backup()
     cluster.write()

@@ -180,6 +180,15 @@ def milvus(site):
     return Cluster([_in_container("default", machine, "/root/app/volumes/etcd", "milvus-etcd")])
 
 
+def without_volume(site, options=""):
+    """One container that has its data in its own layer."""
+    machine, = _container_hosts(site, 1, "docker")
+    machine.write("/root/create", f"docker run -d {options} --name etcd {IMAGE} etcd --data-dir=/data "
+                  + _as_flags(_settings(machine.name, _addresses([machine]))) + "\n")
+    machine.must("sh create")
+    return Cluster([_in_container(machine.name, machine, "", "etcd")])
+
+
 def _run_options(machine, machines):
     machine.must("mkdir /srv/etcd")
     return (f"--name etcd -p 2379:2379 -p 2380:2380 -v /srv/etcd:/data {IMAGE} etcd --data-dir=/data "
