@@ -71,7 +71,7 @@ constexpr Wrapped kWrapped[] = {{"QFI\xfb", "qcow2"},
                                 {"\x04\x22\x4d\x18", "lz4", "unlz4 DEVICE"},
                                 {"PK\x03\x04", "zip", "unzip DEVICE"},
                                 {"7z\xbc\xaf", "7z", "7z x DEVICE"},
-                                {"ustar", "tar", "tar -xf DEVICE", 257}};  // OVA, too
+                                {"ustar", "tar", "tar -xkf DEVICE", 257}};  // OVA, too
 
 // What is still there when a disk's beginning was damaged or written over, and what puts that in
 // order again. Sizes are those that mkfs chooses.

@@ -241,7 +241,7 @@ TEST_CASE("A disk whose beginning was lost is known by what is left of it") {
   CHECK_THAT(found(kMiB, 4096, "XAGF"), ContainsSubstring("xfs_repair /"));
   CHECK_THAT(found(8 * kMiB, 2 * kMiB, "XFSB"), ContainsSubstring("xfs_repair /"));
   CHECK_THAT(found(kMiB, 4100, " LVM2 x[5A%r0N*>"), ContainsSubstring("lvm-damaged"));
-  CHECK_THAT(found(kMiB, 257, "ustar"), ContainsSubstring("tar -xf"));
+  CHECK_THAT(found(kMiB, 257, "ustar"), ContainsSubstring("tar -xkf"));
   CHECK_THAT(found(kMiB, 5000, "anything"), ContainsSubstring("not-luks"));
 }
 

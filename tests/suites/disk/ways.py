@@ -86,7 +86,7 @@ FILES = {
                  "fill /dev/mapper/x && cryptsetup close x", "{0}", ("cryptsetup open {0} etcd",), "/dev/mapper/etcd"),
     "partition-bounds": Way("", "cp --sparse=always ../node.img .; truncate -s 40M node.img", "node.img",
                             ("truncate -s %d node.img" % ((SWAP_AT + 2) << 20),)),
-    "packed-disk": Way("", "tar -cSf node.ova -C .. node.img", "node.ova", ("tar -xf node.ova",), "node.img"),
+    "packed-disk": Way("", "tar -cSf node.ova -C .. node.img", "node.ova", ("tar -xkf node.ova",), "node.img"),
     "virtual-disk": Way("", "qemu-img convert -O qcow2 ../node.img node.qcow2", "node.qcow2", ("qemu-img convert -O raw node.qcow2 disk.img",), "disk.img"),
     "older-image": Way("", "truncate -s %dM cp-0.img; qemu-img convert -O qcow2 -B cp-0.img -F raw ../node.img cp-0.snap1" % (SWAP_AT + 3), "cp-0.img",
                        ('qemu-img convert -O raw {F}/cp-0.snap1 disk.img',), "disk.img"),
