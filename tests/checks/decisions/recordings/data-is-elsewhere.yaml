@@ -48,8 +48,8 @@ commands:
       evidence  no hostPath volume in /etc/kubernetes/manifests/etcd.yaml covers
                 --data-dir /var/lib/etcd-new
       also      etcd on m1 has no data.
-      note      if the container is running, save a snapshot before you change
-                anything
+      note      if the container has newer data than the volume, first save a
+                snapshot, and restore it on the volume
       next      make --data-dir match the volume's mountPath in
                 /etc/kubernetes/manifests/etcd.yaml
   - diagnose: m1/2
