@@ -407,7 +407,8 @@ Cause WithRejoin(const Situation& s, Cause cause) {
     const bool rejoins = compat::Contains(s.commands.rejoin, Action::kRejoin, &Step::action);
     cause.details.push_back(fmt::format(
         "its keys were not compared with the cluster's, which takes a login or a client "
-        "certificate; {}`compare` needs neither", rejoins ? "rejoin compares them first, and " : ""));
+        "certificate; {}`compare` needs neither",
+        rejoins ? "rejoin compares them first, and " : ""));
   }
   // Data that cannot be repaired is no alternative to a cluster that was restored from a backup.
   if (has_more && !(is_foreign && s.data.repair.is_possible.is_no())) {

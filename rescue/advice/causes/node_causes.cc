@@ -165,7 +165,8 @@ Detected NoVolume(const Situation& s) {
                                 s.access.no_volume),
         .note = Say("if the container has newer data than the volume, first save a snapshot, and "
                     "restore it on the volume"),
-        .steps = Reconfigure(s, "make --data-dir match the volume's mountPath " + InConfiguration(s))};
+        .steps =
+            Reconfigure(s, "make --data-dir match the volume's mountPath " + InConfiguration(s))};
   }
   if (s.access.unmounted.empty() || s.responds()) return {};
   if (s.configuration.is_on_docker_volume && !s.is_copy) {

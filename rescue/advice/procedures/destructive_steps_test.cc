@@ -236,7 +236,9 @@ TEST_CASE("EveryDestructiveStepOfAKindIsMarkedAndGuarded") {
     for (const node::Node& host : {node::testing::UsualNode(kind.name), node::NodeOfKind(kind)}) {
       for (const auto& [name, steps] : testing::AllSteps(host, "etcd")) {
         INFO(kind.name << ", " << name << ":\n" << TextOf(steps));
-        CHECK(FindUnguarded(steps) == "");
+        const std::string unguarded = FindUnguarded(steps);
+        INFO(unguarded);
+        CHECK(unguarded.empty());
       }
     }
   }
@@ -272,7 +274,7 @@ TEST_CASE("EveryDestructiveStepOfACureIsMarkedAndGuarded") {
       }
     }
   }
-  CHECK(fmt::to_string(fmt::join(faults, "\n")) == "");
+  for (const std::string& fault : faults) FAIL_CHECK(fault);
   for (const causes::Row& row : causes::AllRows()) {
     INFO("no trouble leads to " << row.code);
     CHECK(reached.contains(row.code));
@@ -292,7 +294,7 @@ TEST_CASE("OnlyProofLetsAResetGoWithoutACopy") {
   for (causes::MemberState& other : seen.others) other.hash = seen.self.hash;
   CHECK_FALSE(copies_first());
   // compare may keep another copy than the cluster's.
-  CHECK(FindUnguarded(causes::Diagnose(seen).report.value().rejoin) == "");
+  CHECK(FindUnguarded(causes::Diagnose(seen).report.value().rejoin).empty());
   seen.data.summary.unapplied_writes = 1;
   CHECK(copies_first());
 

@@ -301,8 +301,8 @@ std::unexpected<Error> RefuseCutZip(const ReadableFile& file, std::string_view s
 
 std::optional<ZipEnd> FindZipEnd(ByteView tail) {
   for (std::size_t at = tail.size(); at-- > 0;) {
-    const auto found = ByteReader(tail.subspan(at)).Read<ZipEnd>();
-    if (found && found->signature == kZipEnd) return *found;
+    auto found = ByteReader(tail.subspan(at)).Read<ZipEnd>();
+    if (found && found->signature == kZipEnd) return found;
   }
   return std::nullopt;
 }

@@ -132,7 +132,7 @@ datadir::SetAside LocateCopy(const datadir::Target& target, const std::string& n
 // The command that moves a copy into place asks for no consent, so its sentence states the loss.
 std::string DescribeMove(const datadir::Target& target, const datadir::SetAside& copy,
                          const etcd::Findings* old) {
-  const std::string move = "move the copy into place";
+  std::string move = "move the copy into place";
   if (!target.data->Stat("member")) return move;
   const auto describe = [](const FileView& data, const etcd::Findings& findings) {
     etcd::Copy described = etcd::DescribeCopy(data, findings, "");
@@ -142,7 +142,7 @@ std::string DescribeMove(const datadir::Target& target, const datadir::SetAside&
   const auto data = datadir::OpenSetAside(target, copy);
   const auto findings =
       data ? etcd::Inspect(**data, {.check_backend = false, .progress = {}}) : Fail(data.error());
-  const std::string aside = move + ", and set the current data aside";
+  std::string aside = move + ", and set the current data aside";
   if (old == nullptr || !findings) return aside + ", which may be newer";
   const etcd::OwnPart lost =
       etcd::FindParting(describe(*target.data, *old), describe(**data, *findings)).first;

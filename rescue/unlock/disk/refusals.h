@@ -117,7 +117,8 @@ inline constexpr Refusal kRefusals[] = {
      "<--disk> disk.img]",
      "qcow2 qed vmdk vhd vhdx vdi"},
     {"packed-disk", "the file is compressed or is an archive",
-     "unpack the file (tar -xkf, gunzip, unxz, unzstd, bunzip2, unzip, 7z x)[, then pass the result "
+     "unpack the file (tar -xkf, gunzip, unxz, unzstd, bunzip2, unzip, 7z x)[, then pass the "
+     "result "
      "to <--disk>]",
      "tar gzip xz zstd bzip2 zip 7z lz4"},
     {"proxmox-backup", "the file is a Proxmox backup",
