@@ -7,6 +7,7 @@ The stand-ins for systemctl and crictl communicate with the supervisor through f
 import contextlib
 import os
 import pathlib
+import shutil
 import signal
 import time
 
@@ -18,6 +19,7 @@ MANIFEST = "/etc/kubernetes/manifests/etcd.yaml"
 MOVED_MANIFEST = "/root/etcd.yaml"
 UNIT = "/etc/systemd/system/etcd.service"
 RENEWED_CERTIFICATE = "/root/.renewed.crt"
+NOT_SIMULATED = "the lab does not simulate"
 
 GRACE_SECONDS = 3  # between SIGTERM and SIGKILL
 RESTART_SECONDS = 1  # after etcd was killed
@@ -36,8 +38,13 @@ CRICTL = """case $1 in
   exec) [ "$2" = 1234 ] || { echo "no such container: $2" >&2; exit 1; }; shift 2; exec "$@" ;;
 esac"""
 
-# Only `kubeadm certs renew` is simulated.
-KUBEADM = f"for name in server peer; do cp {RENEWED_CERTIFICATE} {PKI}/$name.crt; done"
+KUBEADM = f"""case "$*" in
+  "certs renew"*) for name in server peer; do cp {RENEWED_CERTIFICATE} {PKI}/$name.crt; done ;;
+  "reset -f")
+    rm -f {MANIFEST}; while [ -e /run/running ]; do sleep 0.1; done
+    find {DATA} /etc/kubernetes/manifests /etc/kubernetes/pki -mindepth 1 -delete ;;
+  *) echo "Error: {NOT_SIMULATED} kubeadm $*"; exit 1 ;;
+esac"""
 
 POD = """apiVersion: v1
 kind: Pod
@@ -73,6 +80,14 @@ def innermost_process(process):
     return pid
 
 
+def delete_contents(directory, but=()):
+    for entry in set(directory.iterdir()) - set(but):
+        if entry.is_dir() and not entry.is_symlink():
+            shutil.rmtree(entry)
+        else:
+            entry.unlink()
+
+
 class Supervisor:
     """A subclass says how etcd is configured, and how the operator starts and stops it."""
 
@@ -84,6 +99,7 @@ class Supervisor:
     can_stop = True  # whether the operator can stop this member's etcd by itself
     has_shell = True
     grows = False  # whether the first member founds the cluster, and the others join it
+    _own_files = ()  # in /root, which the simulation needs on a new machine too
 
     def __init__(self, machine, log):
         self.machine, self.log = machine, log
@@ -152,8 +168,15 @@ class Supervisor:
 
     def reinstall(self):
         """Leaves what a new machine in the place of this one would have."""
-        self.empty()
-        self.machine.path(self.log).unlink(missing_ok=True)
+        self._wipe_disk()
+        path = self.machine.path
+        path(self.log).unlink(missing_ok=True)
+        delete_contents(path("/root"), but=map(path, self._own_files))
+        delete_contents(path("/tmp"))
+
+    def _wipe_disk(self):
+        delete_contents(self.disk())
+        self.machine.data.mkdir(0o700, parents=True)
 
     def dismantle(self):
         """Is called when the machine's processes have ended."""
@@ -259,6 +282,7 @@ class Kubelet(Supervisor):
     stand_ins = {"systemctl": SYSTEMCTL, "crictl": CRICTL, "kubeadm": KUBEADM}
     tls_files = tls_files(f"{PKI}/ca.crt", f"{PKI}/server", f"{PKI}/peer")
     grows = True
+    _own_files = (MOVED_MANIFEST, RENEWED_CERTIFICATE)
 
     def __init__(self, machine):
         super().__init__(machine, f"/var/log/pods/kube-system_etcd-{machine.name}_0/etcd/0.log")

@@ -50,12 +50,6 @@ class Advice:
         return "--keep" in self.command or bool(asks and states_loss)
 
 
-def notes_possible_loss(output):
-    """Returns whether a note names objects that may be lost, with the command to fetch them."""
-    return ("may have deleted" in Answer(output).text("note")
-            and bool(re.search(r"etcd-rescue deleted .*--from", output)))
-
-
 def find_needless_alarm(advice, truth):
     """Returns a description of the alarm, or None."""
     here, answer = advice.machine, advice.answer

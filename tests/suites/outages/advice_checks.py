@@ -133,12 +133,6 @@ def _check_trails():
         check(not any(earlier) and bool(last) == is_circle, f"trail {number}: found {last}")
 
 
-def _check_notes():
-    for output, expected in ((MAYBE + FETCH, True), (MAYBE, False),
-                             (MAYBE.replace("note", "also") + FETCH, False)):
-        check(advice.notes_possible_loss(output) == expected, f"{output!r} is misread")
-
-
 def _check_verdicts():
     good = {**dataclasses.asdict(Record()), **dict.fromkeys(results.FINDINGS, []),
             "loss": "none", "converged": True, "second_cluster": ""}
@@ -153,6 +147,5 @@ def run():
     _check_answers(advice.find_needless_alarm, ALARMS)
     _check_answers(advice.find_harm, HARMS)
     _check_trails()
-    _check_notes()
     _check_verdicts()
     return f"{len(ALARMS) + len(HARMS)} answers, {len(TRAILS)} trails"

@@ -4,7 +4,7 @@ import re
 
 WIDTH = 80  # at which the program wraps sentences
 INDENT = 10  # the width of the labels' column
-PROGRAMS = (r"(?:etcd-rescue|etcdctl|systemctl|kubeadm|mv|rm|du|tail|cat|ssh|docker|podman|k3s|k0s|oc"
+PROGRAMS = (r"(?:etcd-rescue|etcdctl|systemctl|kubeadm|mv|cp|rm|du|tail|cat|ssh|docker|podman|k3s|k0s|oc"
             r"|talosctl|(?:/\S+/)?(?:crictl|kubectl)|rke2-killall\.sh)")
 COMMAND = re.compile(PROGRAMS + "[ (]")
 # The label `otherwise` is so long that only one space follows it.
@@ -39,7 +39,7 @@ def verb_of(command):
 
 def only_reads(command):
     return (verb_of(command) in ("plan", "compare", "snapshot", "diagnose")
-            or command.startswith(("du ", "tail ", "cat ")))
+            or command.startswith(("du ", "tail ", "cat ", "systemctl cat ")))
 
 
 def find_named(machines, text):
@@ -67,7 +67,7 @@ def _continues(item, previous_line, text):
 
 class Answer:
     def __init__(self, output):
-        self._items = {}
+        self.output, self._items = output, {}
         items, previous_line = [], ""
         for line in filter(str.strip, output.splitlines()):
             text = line.strip()

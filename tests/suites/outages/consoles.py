@@ -31,7 +31,9 @@ class Record:
     applied: list = dataclasses.field(default_factory=list)  # machines where apply succeeded
     restored: list = dataclasses.field(default_factory=list)  # the same, from the backup
     consents: list = dataclasses.field(default_factory=list)  # (verb, machine) of accepted losses
-    serial_at_consent: int = 0  # of the last request before the first of those
+    notes: list = dataclasses.field(default_factory=list)  # Statements that need no consent
+    serial_at_consent: int = 0  # of the last request before the first consent or note
+    rejoined: list = dataclasses.field(default_factory=list)  # machines where rejoin has written
     failed: list = dataclasses.field(default_factory=list)  # commands that offered no way on
     unasked: list = dataclasses.field(default_factory=list)  # `next` lines with an --accept option
     unclear: list = dataclasses.field(default_factory=list)  # instructions that were not understood
@@ -52,10 +54,10 @@ class Dialogue:
 
 
 class Consoles:
-    def __init__(self, rack, clients, marks, play, meanwhile=Undisturbed()):
+    def __init__(self, rack, clients, marks, backup, play, meanwhile=Undisturbed()):
         """`play` receives what the program has observed, if the program is the recorder."""
         self._clients, self._play = clients, play
-        self.referee = Referee(rack, clients, marks)
+        self.referee = Referee(rack, clients, marks, backup)
         self.are_returns_late = False  # Hours pass before the next machine returns with its data.
         self.rack, self.record, self.meanwhile = rack, Record(), meanwhile
         self.is_diagnosis_outdated = False  # by something that has happened since
@@ -69,7 +71,7 @@ class Consoles:
 
     def _begin(self, machine, command):
         self.record.commands += 1
-        if not self.record.consents:
+        if not self.record.consents and not self.record.notes:
             self.record.serial_at_consent = self._clients.serial
         self.referee.before_command(machine, command)
 
@@ -130,9 +132,10 @@ class Consoles:
 
     def reach(self, moment, machine, terminal=None):
         """Lets the plan's events for this moment happen, of which the operator knows nothing."""
-        with self._clients.paused():
-            if not self.meanwhile.reach(moment, machine, terminal):
-                return
+        if not self.meanwhile.is_due(moment):
+            return
+        with self._clients.paused(), self.referee.custody.faults():
+            self.meanwhile.reach(moment, machine, terminal)
         self.referee.trail.restart()
         self.is_diagnosis_outdated = self._is_step_outdated = True
         self.tried_to_start.clear()
@@ -164,7 +167,10 @@ class Consoles:
         return [machine for machine in self.rack.machines if not machine.is_on]
 
     def bring_back(self, candidates, starts_etcd=True):
-        """Once etcd serves, lost machines return one at a time, with the disk that they have."""
+        """Once etcd serves, lost machines return one at a time, with the disk that they have.
+
+        One that has its data also has its enabled unit, and starts etcd in any case.
+        """
         gone = [machine for machine in self.gone() if machine in candidates]
         if not gone or not self.serves or self.newcomer:
             return
@@ -175,7 +181,7 @@ class Consoles:
             hours.let_pass(self.rack, self._clients)
         print(f"\n== {self.newcomer.name} returns "
               + ("with its data" if has_data else "as an empty machine"))
-        self.newcomer.supervisor.set_wanted(starts_etcd)
+        self.newcomer.supervisor.set_wanted(starts_etcd or has_data)
         # No advice caused what the machine does by itself, but the advice has to cure it.
         with self._clients.paused():
             self.newcomer.power_on()

@@ -1,7 +1,6 @@
 """Makes the events of a plan happen."""
 
 import os
-import shutil
 import signal
 
 import damage
@@ -124,17 +123,10 @@ def _awaits_snapshot(machine):
 
 
 def _replace_machine(machine):
-    junk(machine).unlink(missing_ok=True)
     machine.supervisor.reinstall()
     machine.open_firewall()
     if not isinstance(machine.supervisor, Platform):
         remove_force_flag(machine)
-        # An earlier rescue has left undo journals, and data that was set aside.
-        for entry in machine.data.iterdir():
-            if entry.is_dir():
-                shutil.rmtree(entry)
-            else:
-                entry.unlink()
 
 
 class Faults:

@@ -5,6 +5,7 @@ import dataclasses
 
 from clients import PREFIX, VALUE
 from damage import used_part
+from statements import covered_by
 
 PATIENCE = 60  # seconds
 
@@ -67,6 +68,7 @@ class Disk:
     traces: set  # of the acknowledged changes whose bytes are in the database or the WAL
     has_database: bool  # with at least one of those changes
     is_restore: bool = False  # by the fault `restored`
+    is_on: bool = True
 
 
 @dataclasses.dataclass
@@ -103,7 +105,7 @@ def record_arrival(rack, clients, backup, restored):
         in_database = traces_in(machine.data.glob("member/snap/*db"), clients)
         in_wal = traces_in(machine.data.glob("member/wal/*.wal"), clients)
         disks[machine.name] = Disk(in_database | in_wal, bool(in_database),
-                                   bool(in_database) and machine.name in restored)
+                                   bool(in_database) and machine.name in restored, machine.is_on)
     return Arrival(disks, traces_in([backup] if backup else [], clients), clients.serial,
                    bool(rack.leaders()))
 
@@ -130,7 +132,7 @@ def find_lost(expected, attempted, served):
 def _better_disks(arrival, record, earlier, kept):
     """Returns the machines whose disk had more of the earlier changes than etcd has kept."""
     def has_more(disk):
-        return sum(change.trace in disk.traces for change in earlier) > len(kept)
+        return disk.is_on and sum(change.trace in disk.traces for change in earlier) > len(kept)
 
     def is_usable(disk):
         return disk.has_database or arrival.backup <= disk.traces
@@ -149,8 +151,11 @@ def _better_disks(arrival, record, earlier, kept):
             if has_more(disk) and name not in record.applied and not is_matched(disk)]
 
 
-def judge_loss(arrival, clients, record, served):
-    """Compares what etcd serves with what the operator found. README.md defines the results."""
+def judge_loss(arrival, clients, record, served, in_files=frozenset()):
+    """Compares what etcd serves with what the operator found. README.md defines the results.
+
+    `in_files` are the traces in all files that exist at the end.
+    """
     recoverable = _recoverable(arrival, record)
     if served is None:
         # A WAL that does not reach back to the first key is useless without a database.
@@ -175,13 +180,27 @@ def judge_loss(arrival, clients, record, served):
         return any(change.trace in arrival.disks[name].traces or change.leader == name
                    for _, name in record.consents)
 
+    def is_set_aside(change):
+        """No command has seen the machine that had it, and the platform's steps have kept it."""
+        holders = [name for name, disk in arrival.disks.items() if change.trace in disk.traces]
+        return change.trace in in_files and holders and not any(
+            arrival.disks[name].is_on or name in record.rejoined for name in holders)
+
+    early_notes = [note for note in record.notes if note.verb != "rejoin"]
+    late = set() if apply_stated_it else lost - covered_by(early_notes, lost, served)
+    unstated = {change for change in late - covered_by(record.notes, lost, served)
+                if not rejoin_stated(change)}
+    out_of_reach = (set().union(*(disk.traces for disk in arrival.disks.values() if not disk.is_on))
+                    - set().union(*(disk.traces for disk in arrival.disks.values() if disk.is_on)))
     if not lost:
         loss = "none"
-    elif not apply_stated_it and not all(map(rejoin_stated, lost)):
+    elif not all(map(is_set_aside, unstated)):
         loss = "unstated"
-    elif not apply_stated_it and record.applied and lost & earlier:
+    elif record.applied and any(change.trace not in out_of_reach for change in late & earlier):
         loss = "stated too late"
+    elif better:
+        loss = "needless"
     else:
-        loss = "needless" if better else "consented"
+        loss = "set aside" if unstated else "consented"
     return {"loss": loss, "lost": len(lost), "of": len(expected), "better_disks": better,
             "came_back": sorted(change.key for change in lost if change.value is None)}

@@ -3,6 +3,7 @@
 import types
 
 import advice_checks
+import custody_checks
 import restores
 import timeline_checks
 from clients import Change
@@ -110,4 +111,4 @@ def run(bench):
     interrupted = timeline_checks.run(bench)
     return (f"{len(RESCUES)} rescues, {len(OUTAGES)} outages without one, "
             f"{len(DELIBERATE_RESTORES)} deliberate restores, {interrupted}, "
-            f"{advice_checks.run()}")
+            f"{advice_checks.run()}, {custody_checks.run()}")

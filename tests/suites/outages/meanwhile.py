@@ -17,10 +17,6 @@ class Undisturbed:
     def is_due(self, _moment):
         return False
 
-    def reach(self, _moment, _here, _terminal=None):
-        """Is called at every moment of plans.MOMENTS. Returns whether something has happened."""
-        return False
-
     def look(self, _verb, _machine):
         """Returns the Decision that the command is about to make."""
 
@@ -31,6 +27,9 @@ class Undisturbed:
         pass
 
     def note_stated_plan(self):
+        pass
+
+    def note_possible_loss(self, _notes):
         pass
 
 
@@ -59,15 +58,13 @@ class Meanwhile(Undisturbed):
         return moment in self._pending
 
     def reach(self, moment, here, terminal=None):
-        if not self.is_due(moment):
-            return False
+        """Strikes with the events of a moment that is due."""
         print(f"\n== meanwhile, at {moment} on {here.name}:")
         self.interruptions.append(moment)
         names = [machine.name for machine in self._rack.machines]
         for event in self._pending.pop(moment):
             self._strike(plans.resolve(event, here.name, names), terminal)
         print("== of the acknowledged requests, " + self.timeline.describe())
-        return True
 
     def _strike(self, event, terminal=None):
         if terminal and any(fault.name in POWER_CUTS and fault.member == terminal.machine.name
@@ -98,3 +95,6 @@ class Meanwhile(Undisturbed):
 
     def note_stated_plan(self):
         self.timeline.history.note_stated_plan(self.timeline.copies())
+
+    def note_possible_loss(self, notes):
+        self.timeline.history.note_possible_loss(notes)

@@ -56,7 +56,7 @@ def _print_last_log_lines(rack):
 
 
 def _rescue(plan, clients, consoles, operator, most_steps):
-    """Returns what etcd serves after the rescue, and the result without the loss."""
+    """Returns what etcd serves at the end, the traces in files, and the result without the loss."""
     rack, record, watch = consoles.rack, consoles.record, consoles.watch
     consoles.are_returns_late = plan.do_hours_pass
     with traffic.flowing(rack, clients) if plan.has_traffic else contextlib.nullcontext():
@@ -66,9 +66,12 @@ def _rescue(plan, clients, consoles, operator, most_steps):
     if not converged:
         record.end = record.end.replace("all healthy", "falsely healthy")
         _print_last_log_lines(rack)
-    return judge.read_served(rack, expects_leader=converged), {
+    served, custody = judge.read_served(rack, expects_leader=converged), consoles.referee.custody
+    in_files = custody.in_files()
+    return served, in_files, {
         "converged": converged, "second_cluster": watch.second_cluster, "is_split": is_split,
-        **consoles.referee.findings, **dataclasses.asdict(record)}
+        **consoles.referee.findings, results.DESTROYED: custody.judge(served, in_files),
+        **dataclasses.asdict(record), "notes": len(record.notes)}
 
 
 def _play_undisturbed(rack, plan, clients, chance, backup, recorded):
@@ -80,13 +83,14 @@ def _play_undisturbed(rack, plan, clients, chance, backup, recorded):
     print(f"== of {len({change.trace for change in clients.acknowledged})} acknowledged requests, "
           f"the disks have {counts}, and the backup has {len(arrival.backup)}")
 
-    consoles = Consoles(rack, clients, faults.marks, recorded)
+    consoles = Consoles(rack, clients, faults.marks, backup, recorded)
     operator = Operator(consoles, chance, outage.visits, backup)
-    served, result = _rescue(plan, clients, consoles, operator, 12 if plan.size < 5 else 14)
+    served, in_files, result = _rescue(plan, clients, consoles, operator,
+                                       12 if plan.size < 5 else 14)
     if faults.restore:
         loss = restores.judge_loss(faults.restore, clients, consoles.record, served)
     else:
-        loss = judge.judge_loss(arrival, clients, consoles.record, served)
+        loss = judge.judge_loss(arrival, clients, consoles.record, served, in_files)
     return {"faults": struck, **result, **loss}
 
 
@@ -96,9 +100,9 @@ def _play_interrupted(rack, plan, outage, clients, chance, backup, recorded):
     meanwhile.begin(outage.events, plan.do_hours_pass)
     print("== of the acknowledged requests, " + meanwhile.timeline.describe())
 
-    consoles = Consoles(rack, clients, meanwhile.marks, recorded, meanwhile)
+    consoles = Consoles(rack, clients, meanwhile.marks, backup, recorded, meanwhile)
     operator = Operator(consoles, chance, outage.visits, backup)
-    served, result = _rescue(plan, clients, consoles, operator, EVENTFUL_STEPS)
+    served, _, result = _rescue(plan, clients, consoles, operator, EVENTFUL_STEPS)
     loss = timeline.judge_loss(meanwhile.timeline.history, clients, served,
                                meanwhile.timeline.copies())
     print(f"\n== the judge: {loss}")

@@ -90,6 +90,7 @@ class Operator:
         meanwhile.note_decision(meanwhile.look("diagnose", machine))
         if answer["lost"]:
             meanwhile.note_stated_plan()
+            self._consoles.referee.custody.note_consent("diagnose", machine, answer.output)
         self._consoles.reach("diagnosed", machine)
         # The operator does not doubt a command that writes, so a harmful one shows in the result.
         writes = any(verb_of(bare(item)) in ("apply", "rejoin") for item in items)

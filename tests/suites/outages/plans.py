@@ -14,6 +14,7 @@ RESTORES = ["apply-from", "etcdutl-restore"]
 HISTORIES = {"aged": 17, "full": 1, "snap": 1, "short": 1}
 SHARE_OF_RESTORES, SHARE_OF_QUIET = 0.2, 0.2  # of the rounds on kubeadm and systemd
 SHARE_OF_LEFTOVERS = 0.4  # of the same rounds
+SHARE_OF_STALE_SURVIVORS = 0.2  # of the rounds on the platforms that have several members
 SHARE_OF_HOURS = 0.7  # of the rounds that are not quiet, all of which have traffic
 OPTIONS = ("deletions", "backup", "quiet", "traffic", "hours")
 WEIGHTS = {
@@ -176,6 +177,13 @@ def _draw_faults(chance, kind, history, members):
     return sorted(events, key=lambda event: not event[0].name.endswith("-added"))
 
 
+def _draw_stale_survivor(chance, members):
+    """The survivor misses the last writes. At least one machine returns with them after the rescue."""
+    survivor, ahead, *others = chance.sample(members, len(members))
+    away = [Fault("off", ahead), *(Fault(chance.choice(["off", "gone"]), each) for each in others)]
+    return [[Fault("off", survivor)], [*away, Fault("back", survivor)]]
+
+
 def _draw_kind_and_series(chance, seed):
     if seed < FIRST_PLATFORM_SEED:
         return (chance.choice(["kubeadm", "kubeadm", "new", "existing"]),
@@ -193,6 +201,8 @@ def _draw_undisturbed(seed):
     members = [f"m{number}" for number in range(1, size + 1)]
     if kind not in PLATFORMS and size > 1 and chance.random() < SHARE_OF_RESTORES:
         events = _draw_restore(chance, members)
+    elif kind in PLATFORMS and size > 1 and chance.random() < SHARE_OF_STALE_SURVIVORS:
+        events = _draw_stale_survivor(chance, members)
     else:
         events = _draw_faults(chance, kind, history, members)
     has_backup |= any(fault.name in ("wiped", *RESTORES) for event in events for fault in event)

@@ -1,22 +1,27 @@
 """Watches the operator's commands, and collects the findings about their advice."""
 
 import functools
+import re
 
 import advice
 import truth
 from answers import REFUSED, find_named, verb_of
 from circles import Trail
+from custody import Custody
 from results import CIRCLE, FINDINGS, HARMFUL_ADVICE, NEEDLESS_ALARM
 
 
 class Referee:
-    def __init__(self, rack, clients, marks):
+    def __init__(self, rack, clients, marks, backup):
         self._rack, self._clients = rack, clients
+        self.custody = Custody(rack, clients, backup, self._named)
         self.marks, self.trail = marks, Trail()
         self.findings = {kind: [] for kind in FINDINGS}
 
     def before_command(self, machine, command):
         """An override is judged before it replaces the data that it is about."""
+        if verb_of(command) == "diagnose" and not re.search("--json|--expect", command):
+            self.custody.note_diagnosis()
         self.review(machine, command, "", has_served=False)
 
     def after_command(self, machine, command, status, output, has_served):

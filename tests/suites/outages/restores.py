@@ -8,6 +8,7 @@ from etcdlab import check
 from etcdlab.supervisors import DATA
 from etcdlab.waiting import wait_until
 from judge import find_lost, traces_in
+from statements import covered_by
 
 BACKUP = "/root/wanted.db"
 
@@ -72,7 +73,13 @@ def judge_loss(restored, clients, record, served):
 
     given_up = {name: {change for change in discarded if change.trace in traces}
                 for name, traces in restored.old_disks.items()}
-    unstated = {change for name in given_up if not is_stated(name) for change in given_up[name]}
+    unstated = set()
+    for name in given_up:
+        newest = {change.key: change for change in sorted(given_up[name], key=lambda it: it.serial)}
+        missed = {change for change in newest.values() if served.get(change.key) != change.value}
+        notes = [note for note in record.notes if name in note.machines]
+        if not is_stated(name) and not (notes and missed == covered_by(notes, missed, served)):
+            unstated |= given_up[name]
     if wrong:
         loss, lost = "restore undone", wrong
     elif unstated:

@@ -2,11 +2,12 @@
 
 import statistics
 
-from etcdlab.platforms.stand_ins import NOT_SIMULATED
+from etcdlab.supervisors import NOT_SIMULATED
 
 GOOD = "good"
 WRONG_LOSSES = ("needless", "stated too late", "unstated", "restore undone")
-FINDINGS = NEEDLESS_ALARM, CIRCLE, HARMFUL_ADVICE = "needless alarm", "circle", "harmful advice"
+FINDINGS = DESTROYED, NEEDLESS_ALARM, CIRCLE, HARMFUL_ADVICE = (
+    "destroyed writes", "needless alarm", "circle", "harmful advice")
 
 
 def verdict(result):
@@ -57,7 +58,7 @@ COLUMNS = {
     "converged": lambda result: result["converged"],
     "lossless": _has_loss("none"),
     "both": lambda result: result["converged"] and result["loss"] == "none",
-    **{loss: _has_loss(loss) for loss in ("consented", *WRONG_LOSSES, "nothing served")},
+    **{loss: _has_loss(loss) for loss in ("consented", "set aside", *WRONG_LOSSES, "nothing served")},
     **{kind: _has_finding(kind) for kind in FINDINGS},
     "second cluster": lambda result: bool(result["second_cluster"]),
     "overlooked cluster": lambda result: bool(result.get("is_split")),

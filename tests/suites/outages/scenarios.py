@@ -13,6 +13,11 @@ class Scenario:
     only_starts: bool = False  # whether starting etcd must be the whole advice
 
 
+def _survivor_was_behind(about, cluster):
+    """m1 misses the last writes, and is rescued. Then m2 returns with them."""
+    return Scenario(about, cluster + " 3 aged deletions off:m1 off:m2+gone:m3+back:m1 visit:m1")
+
+
 # CI runs these. Each has a cure of its own, or once showed a fault in observing or in writing.
 # A cluster is young only if the scenario needs a WAL that begins with a bootstrap or a restore.
 SCENARIOS = {
@@ -124,6 +129,12 @@ SCENARIOS = {
         "The backup and the WAL have every write, and an earlier restore has left old data behind.",
         "existing 3.6 1 aged backup before-restore:m1 db-empty:m1",
         "existing 3.6 1 aged backup db-empty:m1"),
+    "k0s-survivor-was-behind": _survivor_was_behind(
+        "k0s reset deletes all of /var/lib/k0s, and no other controller can read the keys.",
+        "k0s 3.6"),
+    "talos-survivor-was-behind": _survivor_was_behind(
+        "The reset wipes the partition, and there is no shell with which to set the data aside.",
+        "talos 3.6"),
 }
 
 # Only --long runs these. In CI, unit tests cover the faults that they once showed.
@@ -141,6 +152,17 @@ LONG = {
     "late-member-was-ahead": Scenario(
         "The survivor was behind, so the loss of the late members' keys has to be stated.",
         "existing 3.6 3 aged traffic hours off:m1 off:m2+off:m3+back:m1 visit:m1 then"),
+    "chart-survivor-was-behind": _survivor_was_behind(
+        "Deleting the claim deletes the volume.", "chart 3.5"),
+    "openshift-survivor-was-behind": _survivor_was_behind(
+        "The returning member archives its data, and deleting the machine deletes that archive.",
+        "openshift 3.5"),
+    "k3s-survivor-was-behind": _survivor_was_behind(
+        "The old data has to be moved out of the server's directory.", "k3s 3.6"),
+    "rke2-survivor-was-behind": _survivor_was_behind(
+        "The same, but etcd keeps running when the unit is stopped.", "rke2 3.5"),
+    "kubeadm-survivor-was-behind": _survivor_was_behind(
+        "rejoin has to state the loss, and to keep the old data.", "kubeadm 3.6"),
 }
 
 # These test decisions. CI replays their files in tests/checks/decisions/recordings, and --long runs them.

@@ -4,7 +4,6 @@ import itertools
 import re
 import shutil
 
-from advice import notes_possible_loss
 from answers import (COMMAND, PLACE, PROGRAMS, REFUSED, Answer, bare, find_named, is_placed,
                      only_reads, verb_of, without_number)
 from consoles import Dialogue
@@ -326,10 +325,12 @@ class Steps:
         asks_for_consent = verb == "apply" and status in REFUSED
         items = self.choose(machine, answer, asks_for_consent) if verb else []
         self._record_effect(machine, command, dialogue)
-        states_loss = answer["lost"] or notes_possible_loss(output)
-        if verb == "compare" and states_loss and any(map(is_placed, items)):
-            self._record.consents.append((verb, machine.name))
-            consoles.meanwhile.note_stated_plan()
+        if verb == "compare" and any(map(is_placed, items)):
+            self._take_notes(verb, machine, output)
+            if answer["lost"]:
+                self._record.consents.append((verb, machine.name))
+                consoles.referee.custody.note_consent(verb, machine, output)
+                consoles.meanwhile.note_stated_plan()
         has_way_on = any(map(verb_of, items)) or (
             verb == "compare" and (answer["next"] or answer["override"]))
         is_foreseen = "peer not found" in output and self._foresees_missing_peer
@@ -350,6 +351,11 @@ class Steps:
             self._depth -= 1
         return status == 0 or self._record.repairs > repairs
 
+    def _take_notes(self, verb, machine, output):
+        notes = self._consoles.referee.custody.take_notes(verb, machine, output)
+        self._record.notes += notes
+        self._consoles.meanwhile.note_possible_loss(notes)
+
     def _record_effect(self, machine, command, dialogue):
         verb, record, status = verb_of(command), self._record, dialogue.status
         if (written := WRITTEN_FILE.match(command)) and status == 0:
@@ -362,10 +368,14 @@ class Steps:
         # Another member's database is also given with --from, as the base for this member's WAL.
         restores = BACKUP in command
         accepts_loss = (bool(ACCEPTS_LOSS.search(command)) or dialogue.word == "accept-loss"
-                        or dialogue.states_loss
-                        or notes_possible_loss(dialogue.preview + dialogue.output))
+                        or dialogue.states_loss)
+        said = dialogue.preview + dialogue.output
+        self._take_notes(verb, machine, said)
         if accepts_loss:
             record.consents.append((verb, machine.name))
+            self._consoles.referee.custody.note_consent(verb, machine, said)
+        if verb == "rejoin":
+            record.rejoined.append(machine.name)
         if dialogue.decision:
             dialogue.decision.verb = "restore" if restores else verb
             self._consoles.meanwhile.note_decision(dialogue.decision, accepts_loss)

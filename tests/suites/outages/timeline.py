@@ -9,6 +9,7 @@ import dataclasses
 
 from judge import find_lost, traces_in
 from leftovers import is_leftover
+from statements import covered_by
 
 LIVE = "member"
 # Directories with a member's files: etcd's own, one that was renamed, and one that rejoin has kept.
@@ -67,6 +68,7 @@ class History:
     stated: set = dataclasses.field(default_factory=set)  # as a loss that the operator accepted
     out_of_reach: set = dataclasses.field(default_factory=set)  # switched off during an apply
     dropped: set = dataclasses.field(default_factory=set)  # by a rejoin, before any statement
+    notes: list = dataclasses.field(default_factory=list)  # about objects that may be lost
     is_backup_needed: bool = False
 
     def note_event(self, before, after):
@@ -81,6 +83,10 @@ class History:
     def note_stated_plan(self, copies):
         """No plan can state the loss of writes that only a switched-off machine has."""
         self.stated |= _reachable(copies)
+
+    def note_possible_loss(self, notes):
+        self.notes += [dataclasses.replace(note, traces=note.traces - self.dropped)
+                       for note in notes]
 
     def note_decision(self, decision, accepts_loss=False):
         self.decisions.append(decision)
@@ -163,7 +169,7 @@ def _better_copies(history, lost, kept):
     return sorted(better)
 
 
-def _sent_to_abandoned_cluster(history, changes, served, missing):
+def _sent_to_abandoned_cluster(stated, changes, served, missing):
     """Returns the traces of background requests that directly follow a stated loss on one leader.
 
     A cluster that the operator has given up accepts them until it is stopped.
@@ -175,7 +181,7 @@ def _sent_to_abandoned_cluster(history, changes, served, missing):
         elif change.is_background and is_abandoned.get(change.leader):
             found.add(change.trace)
         elif change.trace in missing:
-            is_abandoned[change.leader] = change.trace in history.stated - history.dropped
+            is_abandoned[change.leader] = change.trace in stated
     return found
 
 
@@ -191,9 +197,12 @@ def judge_loss(history, clients, served, copies):
     lost = find_lost(expected, clients.attempted, served)
     missing = {change.trace for change in find_lost(recoverable, clients.attempted, served)}
     kept = {change.trace for change in recoverable} - missing
-    unavoidable = _sent_to_abandoned_cluster(history, recoverable, set(served.values()), missing)
+    noted = covered_by(history.notes, lost, served)
+    stated_in_time = (history.stated - history.dropped) | {change.trace for change in noted}
+    unavoidable = _sent_to_abandoned_cluster(stated_in_time, recoverable, set(served.values()),
+                                             missing)
     better = _better_copies(history, missing - (unavoidable - history.stated), kept)
-    to_state = {change.trace for change in lost} - unavoidable
+    to_state = {change.trace for change in lost - noted} - unavoidable
     if not lost:
         loss = "none"
     elif to_state - history.stated:

@@ -9,7 +9,8 @@ import subprocess
 import time
 
 from .. import versions
-from ..supervisors import BACK_OFF_SECONDS, RESTART_SECONDS, Supervisor, innermost_process
+from ..supervisors import (BACK_OFF_SECONDS, RESTART_SECONDS, Supervisor, delete_contents,
+                           innermost_process)
 from ..waiting import wait_until
 from . import logs
 from .containers import ControlGroups
@@ -53,6 +54,7 @@ class Platform(Supervisor):
         self._is_in_charge = False  # Until then, etcd starts with the test's flags.
         self._is_new_attempt = True
         self._is_learner = False
+        self._has_failed = False  # the state of the unit, until it is started again
         self._joining_since, self._next_look = None, 0.0
         self._stand_ins = self._copier = None
         self._sidecars, self._next_sidecar = {}, {}
@@ -102,6 +104,10 @@ class Platform(Supervisor):
         shutil.rmtree(self.machine.data, ignore_errors=True)
         self._make_data_directory()
 
+    def _wipe_disk(self):
+        delete_contents(self.disk())
+        self._make_data_directory()
+
     def reinstall(self):
         super().reinstall()
         shutil.rmtree(self.machine.path("/var/log/pods"), ignore_errors=True)
@@ -125,7 +131,12 @@ class Platform(Supervisor):
         self._joining_since = None
         super().hurry()
 
+    def boot(self):
+        self._has_failed = False
+        super().boot()
+
     def start(self):
+        self._has_failed = False
         self.set_wanted(True)
         self.hurry()
         wait_until("the start of etcd", lambda: not self._hurry.exists())
@@ -281,7 +292,11 @@ class Platform(Supervisor):
                 self._stop_unit()
                 self.start()
             case ["is-active", self.unit]:
-                return "active" if self.etcd else (3, "inactive\n")
+                return "active" if self.etcd else (3, "failed\n" if self._has_failed else "inactive\n")
+            case ["reset-failed", self.unit]:
+                self._has_failed = False
+            case ["cat", self.unit]:
+                return self.machine.run(f"cat /etc/systemd/system/{self.unit}.service")
             case [_, unit] if unit != self.unit:
                 raise Failure(f"Unit {unit}.service not found.")
             case _:

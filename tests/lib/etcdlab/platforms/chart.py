@@ -78,6 +78,7 @@ class Chart(Platform):
         self._install_systemd()
         machine.write("/var/lib/kubelet/config.yaml", f"clusterDNS:\n- {cluster_dns.ADDRESS}\n")
         machine.write("/etc/kubernetes/kubelet.conf", "")
+        machine.write("/etc/systemd/system/kubelet.service", "[Service]\nExecStart=/usr/bin/kubelet\n")
         machine.path("/etc/kubernetes/manifests").mkdir()
         os.chown(self.disk(), 0, self.user)  # fsGroup
         self.disk().chmod(0o2775)
@@ -95,14 +96,6 @@ class Chart(Platform):
     def take_over(self):
         wait_until("the member's ID", self._store_id)
         super().take_over()
-
-    def reinstall(self):
-        for entry in self.disk().iterdir():
-            if entry.is_dir():
-                shutil.rmtree(entry)
-            else:
-                entry.unlink()
-        super().reinstall()
 
     # The pod
 
@@ -149,7 +142,7 @@ class Chart(Platform):
         if self.pod and self.pod.is_deleted and not self.etcd and not self._sidecars:
             self._remove_pod()
         if not self.pod and self._is_claim_deleted:
-            self.reinstall()
+            self._wipe_disk()
             self.has_claim = self._is_claim_deleted = False
             self._volume_name = f"pvc-{uuid.uuid4()}"
         if not self.pod and is_wanted and self.machine.is_on:

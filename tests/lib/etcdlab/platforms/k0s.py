@@ -67,6 +67,12 @@ class K0s(Platform):
             raise Failure("k0s has not been installed as a service")
         super().start()
 
+    def _stop_unit(self):
+        """k0s exits with 1 if it is stopped while it waits for etcd."""
+        if self.is_wanted():
+            self._has_failed = not MemberApi(self.machine).has_quorum()
+        self.stop()
+
     def _prepare(self, settings):
         settings = without(settings, ("initial-cluster", "initial-cluster-state"))
         if not self._token_file or (self.machine.data / "member/snap/db").exists():
@@ -104,12 +110,14 @@ class K0s(Platform):
     def _k0s(self, words):
         plain, options = split_options(words, ["--peer-address", "--token-file", "--role"])
         match plain:
+            case ["start"] if self._has_failed:
+                raise Failure("service in failed state")
             case ["start"]:
                 return self.start()
             case ["stop"] if not self.machine.path(UNIT).exists():
                 raise Failure("k0s has not been installed as a service")
             case ["stop"]:
-                return self.stop()
+                return self._stop_unit()
             case ["reset"]:
                 return self._reset()
             case ["install", "controller"]:

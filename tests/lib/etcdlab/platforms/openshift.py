@@ -1,7 +1,6 @@
 """A control plane node of OpenShift: a static pod under CRI-O, and the etcd operator."""
 
 import shlex
-import shutil
 import time
 
 from ..supervisors import tls_files
@@ -31,6 +30,7 @@ class OpenShift(Platform):
     tls_files = _tls_files(CERTIFICATES, "NODE")
     http_port = 2381
     grows = True
+    _own_files = (MOVED_MANIFEST,)
 
     def __init__(self, machine):
         self._uid = identifier(machine.name)[:32]
@@ -140,9 +140,8 @@ class OpenShift(Platform):
                               "removed from the cluster")
             return settings
         if has_data:
-            archive = machine.path(f"/var/lib/etcd-backup/member-{time.time_ns()}")
-            archive.parent.mkdir(exist_ok=True)
-            (machine.data / "member").rename(archive)
+            date = time.strftime("%Y-%m-%d-%H%M%S")
+            (machine.data / "member").rename(machine.data / f"member-removed-archive-{date}")
         return settings | cluster.joining_flags(machine)
 
     def _launch(self, settings):
@@ -185,7 +184,6 @@ class OpenShift(Platform):
         if cluster and (member := cluster.member_at(self.machine.peer_url)):
             cluster.remove_patiently(member)
         self.reinstall()
-        shutil.rmtree(self.machine.path("/var/lib/etcd-backup"), ignore_errors=True)
         self.start()
 
     def _ssh(self, words):

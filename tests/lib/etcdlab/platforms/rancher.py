@@ -85,6 +85,8 @@ class Server(Platform):
 
     def reinstall(self):
         super().reinstall()
+        self._install_files()
+        self.machine.install_certificates()
         self._write_configuration()
         self.machine.path(self._journal).unlink(missing_ok=True)
 

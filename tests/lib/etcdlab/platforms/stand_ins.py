@@ -4,10 +4,10 @@ import contextlib
 import os
 import shlex
 
+from ..supervisors import NOT_SIMULATED
 from .containers import LAB
 
 CALLS = LAB + "/calls"
-NOT_SIMULATED = "the lab does not simulate"
 
 SCRIPT = f"""#!/bin/sh
 call={CALLS}/$$

@@ -2,7 +2,7 @@
 
 import re
 
-from ..supervisors import tls_files
+from ..supervisors import delete_contents, tls_files
 from .base import Platform, Waiting, as_words, without
 from .containers import Container
 from .membership import MemberApi, hex_id
@@ -84,7 +84,8 @@ class Talos(Platform):
             case ["debug", _]:
                 return self._debug(options.get("--args", "").split(","))
             case ["reset"] if options.get("--graceful") == "false" and "--reboot" in options:
-                return self._reboot(options.get("--system-labels-to-wipe") == "EPHEMERAL")
+                if options.get("--system-labels-to-wipe") == "EPHEMERAL":
+                    return self._reboot(do_wipe=True)
             case ["reboot"]:
                 return self._reboot(do_wipe=False)
             case ["shutdown"]:
@@ -105,8 +106,9 @@ class Talos(Platform):
 
     def _reboot(self, do_wipe):
         self.stop()
-        if do_wipe:
-            self.reinstall()
+        if do_wipe:  # The partition EPHEMERAL is /var. /root belongs to the workstation.
+            self._wipe_disk()
+            delete_contents(self.machine.path("/var/log"))
         self.start()
 
     def _compact_as_the_api_server(self):
