@@ -355,6 +355,8 @@ class Rack:
               "ip link add name switch type bridge\n"
               "ip link set switch address 02:00:00:00:00:01 up\n"
               'ip address add "$2.254/24" dev switch', directory, SUBNET)
+        self.elsewhere = self.directory / "elsewhere"  # the workstation's files, and retained volumes
+        self.elsewhere.mkdir()
         self.tls = self.make_tls_context() if make_supervisor.tls_files else None
         self.scheme = "https" if self.tls else "http"
         self.cleanup = contextlib.ExitStack()  # runs after the machines have ended

@@ -5,13 +5,13 @@ import re
 WIDTH = 80  # at which the program wraps sentences
 INDENT = 10  # the width of the labels' column
 PROGRAMS = (r"(?:etcd-rescue|etcdctl|systemctl|kubeadm|mv|cp|rm|du|tail|cat|ssh|docker|podman|k3s|k0s|oc"
-            r"|talosctl|(?:/\S+/)?(?:crictl|kubectl)|rke2-killall\.sh)")
+            r"|talosctl|(?:/\S+/)?(?:crictl|kubectl)|rke2-killall\.sh|rke2|\(umask)")
 COMMAND = re.compile(PROGRAMS + "[ (]")
 # The label `otherwise` is so long that only one space follows it.
 LABELLED = re.compile(r"([a-zA-Z]+(?: yes| no| as)?(?= {2})|otherwise) +(.*)")
 NUMBER = re.compile(r"\d+\. +")
 PLACE = re.compile(r"(?:here|(?P<there>there)|(?P<healthy>on a healthy member)"
-                   r"|on (?P<machine>\S+)): +")
+                   r"|(?P<workstation>on your workstation)|on (?P<machine>\S+)): +")
 HEADLINE = ""  # the label of lines that have none
 REFUSED = (2, 6, 7)  # exit codes of a command that has changed nothing
 

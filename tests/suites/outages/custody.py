@@ -1,9 +1,11 @@
 """Finds acknowledged writes that a rescue has destroyed. README.md defines the finding."""
 
 import contextlib
+import gzip
 import os
 import pathlib
 
+from clients import VALUE
 from judge import find_lost, values_in
 from statements import covered_by, read_loss, read_notes
 
@@ -11,12 +13,24 @@ from statements import covered_by, read_loss, read_notes
 PLACES = ("/root", "/tmp", "/var/lib")
 
 
+def _values_in_archive(file):
+    try:
+        return {value.decode() for value in VALUE.findall(gzip.decompress(file.read_bytes()))}
+    except (gzip.BadGzipFile, EOFError):
+        return set()
+
+
+def _values_below(tops):
+    paths = (pathlib.Path(directory, name)
+             for top in tops for directory, _, names in os.walk(top) for name in names)
+    files = [path for path in paths if path.is_file() and not path.is_symlink()]
+    return values_in(files).union(
+        *(_values_in_archive(file) for file in files if file.suffix == ".tgz"))
+
+
 def values_on(machine):
     """Returns the clients' values that are in any file of the machine."""
-    tops = {machine.supervisor.disk(), *map(machine.path, PLACES)}
-    files = (pathlib.Path(directory, name)
-             for top in tops for directory, _, names in os.walk(top) for name in names)
-    return values_in(file for file in files if file.is_file() and not file.is_symlink())
+    return _values_below({machine.supervisor.disk(), *map(machine.path, PLACES)})
 
 
 def find_destroyed(expected, attempted, served, in_files, statements):
@@ -38,7 +52,7 @@ class Custody:
 
     def in_files(self):
         return values_in([self._backup] if self._backup else []).union(
-            *map(values_on, self._rack.machines))
+            _values_below([self._rack.elsewhere]), *map(values_on, self._rack.machines))
 
     def _find_missing(self):
         return {change.trace for change in self._clients.acknowledged} - self.in_files()

@@ -13,7 +13,7 @@ BY_FAULT = {
 }
 
 
-def _identity(machine):
+def identity(machine):
     """A mark belongs to a directory, and so ends when the member's data is replaced."""
     try:
         return machine.name, (machine.data / "member/snap").stat().st_ino
@@ -27,12 +27,12 @@ class Marks:
 
     def note_fault(self, name, machine):
         if name in BY_FAULT:
-            self._marks[_identity(machine)].add(BY_FAULT[name])
+            self._marks[identity(machine)].add(BY_FAULT[name])
 
     def note_apply(self, machine, restores):
-        marks = self._marks[_identity(machine)]
+        marks = self._marks[identity(machine)]
         marks.discard(DAMAGED)
         marks.add(RESTORED if restores else FORKED)
 
     def of(self, machine):
-        return frozenset(self._marks[_identity(machine)])
+        return frozenset(self._marks[identity(machine)])

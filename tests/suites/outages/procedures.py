@@ -1,6 +1,7 @@
 """The steps with which a platform replaces a member, as the operator carries them out."""
 
 import re
+import shutil
 
 from etcdlab.platforms.membership import MemberApi
 
@@ -12,10 +13,13 @@ PREVIOUS_FLAGS = re.compile(r", with its previous flags \(.*?\)")
 IF_STILL_LISTED = re.compile(
     r"if talosctl etcd members still lists it: (talosctl -n \S+ etcd) (.*)")
 IF_LOST = re.compile(r"if the machine is lost: (.*)")
+ON_WORKSTATION = "on your workstation: "
+OUTBOX = "/run/lab/outbox"
 NO_ETCDCTL = "if etcdctl is missing: install it"
 DOES_NOT_APPLY = re.compile(
     r"without the Machine API|if etcd has its own volume|start etcd: nothing to do"
     r"|if it reports that the peer is not found|this does not compact"
+    r"|find ARCHIVE|tar -tzf ARCHIVE pki/|if it has no service yet"
     r"|stop etcd: .*or let etcd-rescue apply kill etcd")
 
 
@@ -63,6 +67,8 @@ class Procedures:
         elif found := IF_LOST.match(text):
             if self.subject in self._were_lost:
                 self._paste(machine, found[1])
+        elif text.startswith(ON_WORKSTATION):
+            self._type_on_workstation(machine, text.removeprefix(ON_WORKSTATION))
         elif text.startswith(NO_ETCDCTL):
             consoles.by_hand(machine, "etcdctl is installed")
             machine.supervisor.install_etcdctl()
@@ -75,6 +81,13 @@ class Procedures:
         else:
             return bool(DOES_NOT_APPLY.match(text))
         return True
+
+    def _type_on_workstation(self, machine, command):
+        """The lab borrows a machine's shell, and then takes the new files away."""
+        machine.path(OUTBOX).mkdir(parents=True, exist_ok=True)
+        self._paste(machine, f"cd {OUTBOX}; {command}")
+        for file in machine.path(OUTBOX).iterdir():
+            shutil.move(file, self._rack.elsewhere)
 
     def _set_server(self, machine, file, server):
         self._consoles.by_hand(machine, f"{file} gets the token, and the server {server}")

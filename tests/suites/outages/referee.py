@@ -8,6 +8,7 @@ import truth
 from answers import REFUSED, find_named, verb_of
 from circles import Trail
 from custody import Custody
+from marks import identity
 from results import CIRCLE, FINDINGS, HARMFUL_ADVICE, NEEDLESS_ALARM
 
 
@@ -16,12 +17,14 @@ class Referee:
         self._rack, self._clients = rack, clients
         self.custody = Custody(rack, clients, backup, self._named)
         self.marks, self.trail = marks, Trail()
+        self._directories = []  # the members' data when the last command began
         self.findings = {kind: [] for kind in FINDINGS}
 
     def before_command(self, machine, command):
         """An override is judged before it replaces the data that it is about."""
         if verb_of(command) == "diagnose" and not re.search("--json|--expect", command):
             self.custody.note_diagnosis()
+        self._directories = self._read_directories()
         self.review(machine, command, "", has_served=False)
 
     def after_command(self, machine, command, status, output, has_served):
@@ -36,8 +39,14 @@ class Referee:
         said = advice.Advice(machine.name, command, output, self._named)
         look = functools.cache(lambda: truth.read(self._rack, self._clients, self.marks))
         source = f"{said.verb} on {machine.name}: "
-        self._note(NEEDLESS_ALARM, advice.find_needless_alarm(said, look), source)
+        alarm = advice.find_needless_alarm(said, look)
+        # A platform may have replaced the data that the command has just seen.
+        if self._directories == self._read_directories():
+            self._note(NEEDLESS_ALARM, alarm, source)
         self._note(HARMFUL_ADVICE, advice.find_harm(said, look, has_served), source)
+
+    def _read_directories(self):
+        return list(map(identity, self._rack.machines))
 
     def _named(self, text):
         return [machine.name for machine in find_named(self._rack.machines, text)]

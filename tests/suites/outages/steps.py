@@ -7,7 +7,7 @@ import shutil
 from answers import (COMMAND, PLACE, PROGRAMS, REFUSED, Answer, bare, find_named, is_placed,
                      only_reads, verb_of, without_number)
 from consoles import Dialogue
-from procedures import Procedures
+from procedures import ON_WORKSTATION, Procedures
 
 MAX_DEPTH = 5  # of commands that were printed by printed commands
 # These replace the ten minutes that a person would wait.
@@ -29,7 +29,8 @@ ABOUT_LOST_MACHINES = re.compile(r"\b(switched off|powered off|lost|gone|only me
 ABOUT_ALL_OTHERS = re.compile(r"\b(only member|all others?|the others?)\b")
 NEEDS_NO_ACTION = re.compile(
     r"never start|for a new machine|nothing to do|fix the cause|run `etcd-rescue diagnose"
-    r"|restart the API servers|restart all programs that watch|restart the clients that watch")
+    r"|restart the API servers|restart all programs that watch|restart the clients that watch"
+    r"|these steps for \S+ follow its source code")
 WRITING_VERBS = ("apply", "rejoin", "undo")
 
 
@@ -193,6 +194,8 @@ class Steps:
         placed = PLACE.match(item)
         if placed and placed["there"]:
             return self._procedures.subject, bare(item)
+        if placed and placed["workstation"]:
+            return machine, ON_WORKSTATION + bare(item)
         if placed and placed["healthy"]:
             return self._procedures.healthy_member() or machine, bare(item)
         if not placed or not placed["machine"]:

@@ -6,6 +6,9 @@ from clients import PREFIX
 from judge import data_files, find_lost, values_in
 from marks import DAMAGED, FORKED, RESTORED
 
+# Relative to the data directory. OpenShift and K3s make the last two when a member was removed.
+ASIDES = ("member.*", "before-rejoin-*/member", "member-removed-archive-*", "../etcd-old-*/member")
+
 
 @dataclasses.dataclass
 class Member:
@@ -114,7 +117,7 @@ class Truth:
 
 
 def _read_asides(machine):
-    for directory in (*machine.data.glob("member.*"), *machine.data.glob("before-rejoin-*/member")):
+    for directory in (each for pattern in ASIDES for each in machine.data.glob(pattern)):
         name = str(directory.relative_to(machine.data))
         is_unfinished = (directory.parent / "unfinished").exists()
         is_given_up = not is_unfinished and ("before-" in name or ".replaced" in name)

@@ -46,7 +46,8 @@ class Chart(Platform):
         self.host = f"{self.member_name}.{DOMAIN}"
         self.pod_address = f"10.244.{machine.number}.2"
         self.pod, self.has_claim, self._is_claim_deleted = None, True, False
-        self._volume_name = f"pvc-{uuid.uuid4()}"
+        self.volume_name = f"pvc-{uuid.uuid4()}"
+        self.is_volume_retained = False  # when its claim is deleted
         self._must_store_id = False
         self._runs_kubelet = True
         self._set = None
@@ -142,17 +143,19 @@ class Chart(Platform):
         if self.pod and self.pod.is_deleted and not self.etcd and not self._sidecars:
             self._remove_pod()
         if not self.pod and self._is_claim_deleted:
+            if self.is_volume_retained:
+                shell('exec cp -aT "$1" "$2"', self.disk(), self.rack.elsewhere / self.volume_name)
             self._wipe_disk()
-            self.has_claim = self._is_claim_deleted = False
-            self._volume_name = f"pvc-{uuid.uuid4()}"
+            self.has_claim = self._is_claim_deleted = self.is_volume_retained = False
+            self.volume_name = f"pvc-{uuid.uuid4()}"
         if not self.pod and is_wanted and self.machine.is_on:
             self._create_pod()
         super().tick()
 
     def _mount_points(self, pod):
-        staging = f"/var/lib/kubelet/plugins/kubernetes.io/csi/lab/{identifier(self._volume_name)}"
+        staging = f"/var/lib/kubelet/plugins/kubernetes.io/csi/lab/{identifier(self.volume_name)}"
         return [staging + "/globalmount",
-                f"{pod.directory()}/volumes/kubernetes.io~csi/{self._volume_name}/mount"]
+                f"{pod.directory()}/volumes/kubernetes.io~csi/{self.volume_name}/mount"]
 
     def _create_pod(self):
         machine, pod = self.machine, Pod(self._set.variables)

@@ -6,7 +6,7 @@ import time
 from ..supervisors import tls_files
 from . import logs, static_pods
 from .base import Platform, as_variables, as_words, without
-from .containers import Container, identifier, pod_group
+from .containers import LAB, Container, identifier, pod_group
 from .membership import MemberApi
 from .stand_ins import Failure, NotSimulated, split_options
 
@@ -14,6 +14,7 @@ MANIFEST = "/etc/kubernetes/manifests/etcd-pod.yaml"
 MOVED_MANIFEST = "/root/etcd-pod.yaml"
 CERTIFICATES = "/etc/kubernetes/static-pod-resources/etcd-certs"
 CERTIFICATES_IN_POD = "/etc/kubernetes/static-pod-certs"
+ARCHIVE = LAB + "/archive"  # on its way through ssh
 IN_VARIABLES = ("name", "data-dir", "quota-backend-bytes", "initial-cluster-state")
 DISCOVER = ("etcdctl member list || true\n"
             "ETCD_INITIAL_CLUSTER=$(discover-etcd-initial-cluster "
@@ -160,7 +161,9 @@ class OpenShift(Platform):
             words, running, lambda name, command: self._run_in(self._container(name), command))
 
     def _oc(self, words):
-        plain, _ = split_options(words, ["-n", "--namespace"])
+        plain, _ = split_options(words, ["-n", "--namespace", "-o"])
+        if plain == ["get", "machines"]:
+            return "\n".join(["NAME NODE", *(f"{it.name} {it.name}" for it in self.rack.machines)])
         if plain[:2] != ["delete", "machine"] or len(plain) != 3:
             raise NotSimulated
         # oc talks to the load balancer, which passes it to any API server that works.
@@ -187,10 +190,17 @@ class OpenShift(Platform):
         self.start()
 
     def _ssh(self, words):
-        if words[1:] != ["sudo", "systemctl", "poweroff"]:
-            raise NotSimulated
         host = words[0].removeprefix("core@")
-        for machine in self.rack.switched_on():
-            if host in (machine.name, machine.address):
+        machine = next((each for each in self.rack.switched_on()
+                        if host in (each.name, each.address)), None)
+        if not machine:
+            return 255, f"ssh: connect to host {host} port 22: No route to host\n"
+        match words[1:]:
+            case ["sudo", "systemctl", "poweroff"]:
                 return machine.power_off()
-        return 255, f"ssh: connect to host {host} port 22: No route to host\n"
+            case ["sudo", "tar", "-cz", pattern]:
+                status, output = machine.run(f"tar -czf {ARCHIVE} {pattern}")
+                if status > 1:  # 1 only warns that a file has changed meanwhile.
+                    return status, output
+                return 0, machine.path(ARCHIVE).read_bytes().decode("utf-8", "surrogateescape")
+        raise NotSimulated

@@ -69,7 +69,8 @@ class StandIns:
             result = self._call(words)
         finally:
             with contextlib.suppress(OSError):  # The caller has ended.
-                self._machine.path(f"{CALLS}/{caller}.reply").write_text("%d\n%s" % result)
+                self._machine.path(f"{CALLS}/{caller}.reply").write_text(
+                    "%d\n%s" % result, encoding="utf-8", errors="surrogateescape")
 
     def _call(self, words):
         try:

@@ -10,6 +10,7 @@ DOMAIN = "etcd-headless.default.svc.cluster.local"
 OPTIONS_WITH_VALUE = ("-n", "--namespace", "-p", "-c", "-o", "--replicas", "--type")
 KINDS = {"sts": "statefulset", "statefulsets": "statefulset", "pods": "pod", "po": "pod"}
 READY_SECONDS = 30
+RETAIN = {"spec": {"persistentVolumeReclaimPolicy": "Retain"}}
 
 
 class StatefulSet:
@@ -69,6 +70,11 @@ class StatefulSet:
                 for worker in [self._worker("pods", name) for name in names]:
                     worker.delete_pod()
                 return self._wait_for_workers()
+            case ["get", "pvc", *names] if options.get("-o") == "jsonpath={..volumeName}":
+                return " ".join(self._worker("persistentvolumeclaims", name).volume_name
+                                for name in names)
+            case ["patch", "pv", *names] if json.loads(options["-p"]) == RETAIN:
+                return self._retain(names)
             case ["delete", "pvc", *names]:
                 return self._delete_claims(names, options.get("--wait") != "false")
         raise NotSimulated
@@ -99,6 +105,13 @@ class StatefulSet:
     def _wait_until_ready(self, workers):
         if not self._rack.observe(READY_SECONDS, lambda: all(each.is_ready() for each in workers)):
             raise Failure("timed out waiting for the condition")
+
+    def _retain(self, names):
+        workers = {worker.volume_name: worker for worker in self.workers()}
+        for name in names:
+            if name not in workers:
+                raise Failure(f'from server (NotFound): persistentvolumes "{name}" not found')
+            workers[name].is_volume_retained = True
 
     def _delete_claims(self, names, do_wait):
         workers = [self._worker("persistentvolumeclaims", name) for name in names]

@@ -1,6 +1,7 @@
 """A control plane node of Talos. It has no shell, so its console stands for the workstation."""
 
 import re
+import subprocess
 
 from ..supervisors import delete_contents, tls_files
 from .base import Platform, Waiting, as_words, without
@@ -86,6 +87,8 @@ class Talos(Platform):
             case ["reset"] if options.get("--graceful") == "false" and "--reboot" in options:
                 if options.get("--system-labels-to-wipe") == "EPHEMERAL":
                     return self._reboot(do_wipe=True)
+            case ["cp", source, target]:
+                return self._copy_to_workstation(source, target)
             case ["reboot"]:
                 return self._reboot(do_wipe=False)
             case ["shutdown"]:
@@ -104,9 +107,16 @@ class Talos(Platform):
         container = Container("debug", "system/debug", mounts, sees_all_processes=True)
         return self._run_in(container, command)
 
+    def _copy_to_workstation(self, source, target):
+        if not self.machine.path(source).is_dir():
+            raise Failure(f"lstat {source}: no such file or directory")
+        # The status is ignored, because a running etcd may remove a temporary file meanwhile.
+        subprocess.run(["cp", "-rT", "--sparse=always", self.machine.path(source),
+                        self.rack.elsewhere / target.lstrip("/")], check=False)
+
     def _reboot(self, do_wipe):
         self.stop()
-        if do_wipe:  # The partition EPHEMERAL is /var. /root belongs to the workstation.
+        if do_wipe:  # The partition EPHEMERAL is /var.
             self._wipe_disk()
             delete_contents(self.machine.path("/var/log"))
         self.start()
