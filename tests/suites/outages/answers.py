@@ -55,7 +55,7 @@ def _continues(item, previous_line, text):
     """Returns whether `text` is the wrapped rest of the sentence `item`."""
     if previous_line.endswith(":") or COMMAND.match(bare(item)):
         return False
-    if verb_of(text) and re.search(": " + COMMAND.pattern, item):
+    if verb_of(text) and re.search(": " + COMMAND.pattern, item) and not item.endswith(" let"):
         return False
     if NUMBER.match(text) or PLACE.match(text):
         return False
