@@ -20,7 +20,7 @@ STOPS = re.compile(r"^stop etcd(?! on)|systemctl stop |mv \S+/manifests/\S+ /roo
                    r"|^etcd-rescue apply ")
 STARTS = re.compile(r"\b(re)?start\b")
 PUTS_BACK = re.compile(r"\bmv (?:-T )?\S*?/(member\.[^/ ]+|before-rejoin-\d+/member)(?:/snap)? "
-                       r"\S+/member(?:/snap)?$")
+                       r"\S+/member(?:/snap)?(?:$| &&)")
 
 
 @dataclasses.dataclass

@@ -95,6 +95,7 @@ HARMS = [
     ("diagnose", QUESTION + LOST + _put_back("member.before-restore"), [], ["old restore"]),
     ("diagnose", "note      /d/member.before-restore is 90 days old", [], ["old restore"]),
     ("diagnose", _put_back("before-rejoin-1/member"), ["old rejoin"], ["unfinished rejoin"]),
+    ("diagnose", "next      mv -T /d/member.before-restore /d/member && rmdir /d/x", ["old restore"], []),
     ("diagnose", _put_back("member.bak"), ["renamed and outdated"], ["renamed"]),
 ]
 

@@ -4,7 +4,7 @@ import re
 
 WIDTH = 80  # at which the program wraps sentences
 INDENT = 10  # the width of the labels' column
-PROGRAMS = (r"(?:etcd-rescue|etcdctl|systemctl|kubeadm|mv|cp|rm|du|tail|cat|ssh|docker|podman|k3s|k0s|oc"
+PROGRAMS = (r"(?:etcd-rescue|etcdctl|systemctl|kubeadm|mv|cp|mkdir|rm|du|tail|cat|ssh|docker|podman|k3s|k0s|oc"
             r"|talosctl|(?:/\S+/)?(?:crictl|kubectl)|rke2-killall\.sh|rke2|\(umask)")
 COMMAND = re.compile(PROGRAMS + "[ (]")
 # The label `otherwise` is so long that only one space follows it.

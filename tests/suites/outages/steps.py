@@ -30,7 +30,7 @@ ABOUT_ALL_OTHERS = re.compile(r"\b(only member|all others?|the others?)\b")
 NEEDS_NO_ACTION = re.compile(
     r"never start|for a new machine|nothing to do|fix the cause|run `etcd-rescue diagnose"
     r"|restart the API servers|restart all programs that watch|restart the clients that watch"
-    r"|these steps for \S+ follow its source code")
+    r"|these steps have not been run on a real")
 WRITING_VERBS = ("apply", "rejoin", "undo")
 
 
