@@ -172,7 +172,7 @@ class Consoles:
         One that has its data also has its enabled unit, and starts etcd in any case.
         """
         gone = [machine for machine in self.gone() if machine in candidates]
-        if not gone or not self.serves or self.newcomer:
+        if not gone or not self.serves or (self.newcomer and self.newcomer.is_on):
             return
         self.newcomer = gone[0]
         has_data = any(self.newcomer.data.glob("member/*"))
@@ -182,9 +182,12 @@ class Consoles:
         print(f"\n== {self.newcomer.name} returns "
               + ("with its data" if has_data else "as an empty machine"))
         self.newcomer.supervisor.set_wanted(starts_etcd or has_data)
-        # No advice caused what the machine does by itself, but the advice has to cure it.
+        self.boot(self.newcomer)
+
+    def boot(self, machine):
+        """No advice caused what the machine does by itself, but the advice has to cure it."""
         with self._clients.paused():
-            self.newcomer.power_on()
+            machine.power_on()
             self.let_settle()
 
     def start_etcd(self, machines):

@@ -136,6 +136,7 @@ class Steps:
         """`is_plan` says that the items are the whole way to a healthy cluster."""
         if items:
             self._foresees_missing_peer = any("the peer is not found" in item for item in items)
+        left_off = []
         for index, (item, following) in enumerate(zip(items, [*items[1:], ""])):
             if index == 0 or item != without_number(item):
                 subject = machine  # whose member is being replaced
@@ -147,8 +148,13 @@ class Steps:
                 return
             if bare(item).startswith("replace this member through"):
                 subject = next(iter(self.named(item)), machine)
+                if subject in left_off:
+                    self._consoles.boot(subject)
                 if "only this member has is lost" in item:
                     self._record.consents.append(("rejoin", subject.name))
+                continue
+            if bare(item) == "leave it switched off until it is to be replaced":
+                left_off += self.named(item)
                 continue
             if bare(item).startswith("put it back, which loses "):
                 self._record.consents.append(("compare", machine.name))
