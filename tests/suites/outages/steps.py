@@ -53,6 +53,17 @@ def _is_not_apply(item):
     return verb_of(bare(item)) != "apply"
 
 
+def _join_conditions(items):
+    """A plan prints this condition above its command, and a diagnosis in front of it."""
+    joined = []
+    for item in items:
+        if joined and joined[-1] == "if talosctl etcd members still lists it:":
+            joined[-1] += " " + bare(item)
+        else:
+            joined.append(item)
+    return joined
+
+
 def _for_another(step, first, other):
     """Returns the step with the names of the other machine in place of the first one's."""
     for old, new in ((first.supervisor.member_name, other.supervisor.member_name),
@@ -136,7 +147,7 @@ class Steps:
         """`is_plan` says that the items are the whole way to a healthy cluster."""
         if items:
             self._foresees_missing_peer = any("the peer is not found" in item for item in items)
-        left_off = []
+        items, left_off = _join_conditions(items), []
         for index, (item, following) in enumerate(zip(items, [*items[1:], ""])):
             if index == 0 or item != without_number(item):
                 subject = machine  # whose member is being replaced

@@ -11,7 +11,7 @@ from ..gateway import encode
 from ..waiting import wait_until
 from ..supervisors import tls_files
 from . import logs, static_pods
-from .base import INITIAL_FLAGS, Platform, Waiting, without
+from .base import INITIAL_FLAGS, JOIN_SECONDS, Platform, Waiting, without
 from .containers import Container, identifier, join_group, pod_group
 from .membership import MemberApi
 from .stand_ins import Failure, NotSimulated, split_options
@@ -215,6 +215,15 @@ class K3s(Server):
 
     def _k3s(self, words):
         return self._kubectl(words[1:]) if words[:1] == ["kubectl"] else self._reset(words)
+
+    def _stop_unit(self):
+        """A server that is joining registers its Node before a person has typed the command."""
+        def is_joining():
+            return self._joining_since or (
+                not self._is_registered and self.etcd and MemberApi(self.machine).has_quorum())
+
+        self.rack.observe(JOIN_SECONDS, lambda: not is_joining())
+        self.stop()
 
     def _for_existing_member(self, settings):
         return without(settings, INITIAL_FLAGS)
