@@ -13,7 +13,7 @@ from answers import HEADLINE, PLACE, Answer, bare, verb_of, without_number
 STEP_LABELS = ("first", "next", "if yes", "if no", "override", "later", "note")
 CLAIMS_WRITES = re.compile(r"(\S+) (?:has writes that its cluster lacks|may have better data than)")
 WANTS_CONSENT = re.compile(r"--accept-loss|This loses |without consent")
-OFFERS_CHOICE = re.compile(r"you have to choose|only one can be kept|--keep\b")
+OFFERS_CHOICE = re.compile(r"you have to choose|only one can be kept|--keep[ =]")
 FORBIDS_START = re.compile(r"do not start it\b")
 STOPS_OTHERS = re.compile(r"\bstop etcd on (.*?)(?: and recover|[:;]|$)")
 STOPS = re.compile(r"^stop etcd(?! on)|systemctl stop |mv \S+/manifests/\S+ /root/|--expect stopped"
@@ -47,7 +47,7 @@ class Advice:
         """With --keep, the operator has already chosen between stated losses."""
         states_loss = self.answer["lost"] or any("which loses " in step for _, step in self.steps())
         asks = self.answer["question"] or self.answer.text("next").startswith("do you want ")
-        return "--keep" in self.command or bool(asks and states_loss)
+        return bool(OFFERS_CHOICE.search(self.command) or asks and states_loss)
 
 
 def find_needless_alarm(advice, truth):

@@ -76,6 +76,8 @@ ALARMS = [
     ("diagnose", "also      m3 has writes that its cluster lacks.", LAGGING, RIVALS),
     ("diagnose", "note      do not start it yet", ["lags"], [*RIVALS, "cut off", "no leader"]),
     ("compare", "next      on m3: etcd-rescue rejoin --accept-loss", LAGGING, RIVALS),
+    ("compare", "next      on m3: etcd-rescue apply --keep-ids", [], LAGGING),
+    ("compare", "otherwise etcd-rescue compare --keep m3", LAGGING, RIVALS),
     ("compare", "Only one can be kept, and you have to choose.", [*LAGGING, "no leader"],
      [*RIVALS, "no leader, own write", "no leader, newest damaged"]),
 ]
