@@ -40,8 +40,8 @@ class Referee:
         look = functools.cache(lambda: truth.read(self._rack, self._clients, self.marks))
         source = f"{said.verb} on {machine.name}: "
         alarm = advice.find_needless_alarm(said, look)
-        # A platform may have replaced the data that the command has just seen.
-        if self._directories == self._read_directories():
+        # A platform may have replaced the data that diagnose has just seen.
+        if said.verb != "diagnose" or self._directories == self._read_directories():
             self._note(NEEDLESS_ALARM, alarm, source)
         self._note(HARMFUL_ADVICE, advice.find_harm(said, look, has_served), source)
 
