@@ -286,6 +286,20 @@ TEST_CASE("TheWritesThatAreOnlyInTheWalAreCompared") {
   CHECK(parting.first.keys->any());
 }
 
+// Its updates would count as creations at wrong revisions, and seem to prove a fork.
+TEST_CASE("TheWalOfARestoredClusterIsNotReplayedOnAnEmptyDatabase") {
+  const rescue::testing::Unpacked survivor("3516-leader");
+  const auto data = survivor.Files();
+  Findings findings = Inspect(*data).value();
+  findings.backend.emplace();
+  findings.backend_path.clear();
+  CHECK(ReadKeys(*data, findings)->revision > 1);
+  findings.log->marks.emplace_back().index = 1;
+  const auto keys = ReadKeys(*data, findings);
+  CHECK(keys->revision <= 1);
+  CHECK_FALSE(keys->gap.empty());
+}
+
 TEST_CASE("AReportKeepsItsLimitAndIsUntrusted") {
   constexpr std::size_t kLimit = 40'000;
   const Branch large = Branch().PutMany("/registry/secrets/shop/s", 3000);

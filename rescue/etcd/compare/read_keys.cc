@@ -223,7 +223,10 @@ KeysAndHash MemberKeyReader::ReadDatabaseAndTail() && {
   for (const Lease& lease : backend.leases) builder_.AddLease(lease);
 
   const auto& log = findings_.log;
-  const bool has_tail = log && (log->entries.empty() || log->entries.front().index <= applied + 1);
+  // The WAL of a restored cluster does not continue the empty database that etcd creates.
+  const bool lacks_restored_keys = log && applied == 0 && revision_ <= 1 && BeganWithARestore(*log);
+  const bool has_tail = log && !lacks_restored_keys &&
+                        (log->entries.empty() || log->entries.front().index <= applied + 1);
   if (!has_tail) gap_ = "the database is older than the WAL";
   const bool is_wal_corrupt = log && log->end.kind == raftlog::LogEndKind::kDamaged;
   if (!log || (is_wal_corrupt && !findings_.lacks_only_applied_entries)) {
