@@ -33,7 +33,7 @@ NAMED_WORDS = {"image/export", "tests/run"}   # every word that they take is in 
 OF_OTHERS = {"--force-new-cluster", "--initial-cluster", "--v2-deprecation", "--encryption-provider-config", "--insecure",
              "--quota-backend-bytes", "--enable-v2", "--skip-hash-check", "--initial-advertise-peer-urls",
              "--listen-peer-urls", "--max-learners", "--auto-tls", "--config-file",
-             "--cluster-reset", "--cluster-reset-restore-path", "--cluster-init", "--server",
+             "--cluster-reset", "--cluster-reset-restore-path", "--cluster-init", "--server", "--node-ip",
              "--etcd-s3", "--ignore-lease", "--ignore-value"}
 
 
