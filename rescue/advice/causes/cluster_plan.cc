@@ -124,7 +124,8 @@ class Planner {
     plan_.comparison = CompareNodes(compared_);
     const std::vector<std::size_t>& ranking = plan_.comparison.ranking;
     const auto kept = std::ranges::find_if(ranking, [&](std::size_t copy) {
-      return CanBeKept(copy) && (keep.empty() || plan_.comparison.survivors[copy].label == keep);
+      return plan_.comparison.CanBeKept(copy) &&
+             (keep.empty() || plan_.comparison.survivors[copy].label == keep);
     });
     if (kept == ranking.end()) return;
     best_ = compared_[*kept];
@@ -169,11 +170,6 @@ class Planner {
   }
   const etcd::Standing& StandingOf(const NodeReport* node) const {
     return plan_.comparison.standings[NumberOf(node)];
-  }
-
-  bool CanBeKept(std::size_t copy) const {
-    const etcd::Copy& data = plan_.comparison.survivors[copy];
-    return data.usable() && (!data.is_beyond_repair || plan_.comparison.standings[copy].base);
   }
 
   bool HasBetterCopyAside(const NodeReport& node) const {
@@ -280,22 +276,23 @@ class Planner {
     return StandingOf(node).is_outvoted && !StandingOf(best_).is_outvoted;
   }
 
-  // This plan has stated the loss. Without the consent, rejoin would refuse, or lead back here.
-  bool NeedsConsentToReplace(const NodeReport* node) const {
+  // This plan has stated the loss. Without the consent, rejoin would refuse, or lead back here. A
+  // loss that the reports do not show gets none in advance, because rejoin can compare more.
+  bool GetsConsent(const NodeReport* node) const {
     if (history_.empty() || !node->member.has_data || !node->member.is_repairable) return false;
     if (IsLeftToRejoin(node)) return false;
-    const etcd::Parting& parting = plan_.comparison.Between(NumberOf(node), NumberOf(best_));
-    return parting.first.may_be_restore || etcd::HasObjectsToLose(parting).is_yes() ||
-           etcd::LosesKeys(parting);
+    const etcd::LossVerdict verdict = plan_.comparison.Verdict(NumberOf(best_), NumberOf(node));
+    return verdict.certainty == etcd::Certainty::kProven || verdict.lost_objects > 0 ||
+           verdict.undoes_restore;
   }
 
   Steps Replace(const Nodes& nodes) {
     Steps steps;
     for (const NodeReport* node : nodes) {
       Steps rejoin = RejoinSteps(node->member.rejoin, &best_->member.member);
-      const bool needs_consent = NeedsConsentToReplace(node);
+      const bool gets_consent = GetsConsent(node);
       for (Step& step : rejoin) {
-        if (!needs_consent || step.action != Action::kRejoin) continue;
+        if (!gets_consent || step.action != Action::kRejoin) continue;
         step.command.options.push_back({"--accept-loss"});
         plan_.accepts_loss = true;
       }
@@ -323,33 +320,25 @@ class Planner {
     });
   }
 
-  void NoteMaybeDeleted(const NodeReport& node, const etcd::OwnPart& part, bool is_started) {
-    const std::string name = NameOfNode(node);
-    if (is_started) {
-      Append(plan_.note, NoteBeforeStart(part, name, node.member.target, StepPlace::On(name)));
-      return;
-    }
-    plan_.note.push_back({.sentence = etcd::DescribeMaybeDeleted(part, name, plan_.kept) +
-                                      ". `etcd-rescue deleted --from` can fetch them from its old "
-                                      "data"});
-  }
-
   void StateLossOfOtherCopies(const Nodes& started = {}) {
     if (history_.empty()) return;
     std::vector<std::size_t> handled;
     for (const NodeReport* node : compared_) {
-      const etcd::OwnPart& part = plan_.comparison.Lost(NumberOf(best_), NumberOf(node));
+      const std::string name = NameOfNode(*node);
       if (IsLeftToRejoin(node)) {
         handled.push_back(NumberOf(node));
         if (!compat::Contains(node->member.rejoin, Action::kRejoin, &Step::action))
-          plan_.lost.push_back(fmt::format("any write that only {} has", NameOfNode(*node)));
-      } else if (part.has_only_maybe_deleted() && !NeedsConsentToReplace(node)) {
+          plan_.lost.push_back(fmt::format("any write that only {} has", name));
+      } else if (compat::Contains(started, node) &&
+                 plan_.comparison.Verdict(NumberOf(best_), NumberOf(node)).maybe_deleted > 0) {
         handled.push_back(NumberOf(node));
-        NoteMaybeDeleted(*node, part, compat::Contains(started, node));
+        Append(plan_.note, NoteBeforeStart(plan_.comparison.Lost(NumberOf(best_), NumberOf(node)),
+                                           name, node->member.target, StepPlace::On(name)));
       }
     }
-    std::ranges::move(etcd::DescribeLosses(plan_.comparison, NumberOf(best_), handled),
-                      std::back_inserter(plan_.lost));
+    const etcd::Cost cost = etcd::CostOfKeeping(plan_.comparison, NumberOf(best_), handled);
+    std::ranges::copy(cost.lost, std::back_inserter(plan_.lost));
+    for (const std::string& note : cost.notes) Append(plan_.note, Say(note));
   }
 
   void Start(const Nodes& intact) {

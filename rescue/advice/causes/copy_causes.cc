@@ -24,7 +24,7 @@ Steps WhileStopped(const Situation& s, const Steps& moves) {
 // These commands ask for no consent, so their heading states the loss.
 Steps PutBack(const Situation& s, const BetterLocalCopy& better) {
   Steps steps = WhileStopped(s, better.copy->put_back);
-  if (better.given_up.none() && !better.given_up.loses_deleted()) return steps;
+  if (better.given_up.is_contained() && !better.given_up.counts_deleted()) return steps;
   steps.insert(steps.begin(), Heading("put it back, which loses " +
                                       etcd::DescribeLoss(better.given_up, "that copy")));
   return steps;

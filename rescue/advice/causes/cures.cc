@@ -395,9 +395,9 @@ Cause WithRejoin(const Situation& s, Cause cause) {
   const bool is_foreign = compat::Contains(s.foreign, s.home->member);
   const bool has_more = s.WeighAgainst(*s.home).has_more.is_yes();
   const etcd::OwnPart& own = s.WeighAgainst(*s.home).parting.first;
-  if (own.has_only_maybe_deleted() && !has_more) {
+  if (etcd::JudgeLoss(s.WeighAgainst(*s.home).parting).maybe_deleted > 0 && !has_more) {
     cause.details.push_back(etcd::DescribeMaybeDeleted(own, s.name, "the cluster"));
-  } else if (has_more || (own.keys && !own.none()) || is_foreign ||
+  } else if (has_more || (own.keys && !own.is_contained()) || is_foreign ||
              compat::Contains(s.split, s.home->member)) {
     AddBalance(s, *s.home, cause);
   }

@@ -45,7 +45,7 @@ Steps WithEtcdctl(const Situation& s, Step step);
 std::string ReportFileOf(std::string name, std::vector<std::string>& taken);
 // The same for a copy of its database.
 std::string SnapshotFileOf(std::string name);
-// Names the objects of OwnPart::has_only_maybe_deleted for a member that is about to be started,
+// Names the objects of LossVerdict::maybe_deleted for a member that is about to be started,
 // which may replace its data. `target` names that data for this program.
 Steps NoteBeforeStart(const etcd::OwnPart& part, const std::string& name, const std::string& target,
                       const StepPlace& place = {});

@@ -56,7 +56,9 @@ Steps NoteOldCopy(const Situation& s) {
   for (const OtherCopy& copy : s.copies) {
     if (copy.is_given_up || copy.is_other_member || !steps.empty()) continue;
     const etcd::Parting parting = etcd::FindParting(OwnCopy(s), copy.data);
-    if (!copy.data.usable() || !parting.second.matters()) continue;
+    if (!copy.data.usable() || parting.second.is_contained() ||
+        etcd::JudgeLoss(parting.Reversed()).certainty == etcd::Certainty::kNone)
+      continue;
     steps = {{.sentence = fmt::format("{} is not in use. It holds {}", copy.data.label,
                                       etcd::DescribeLoss(parting.second, "the cluster"))}};
     if (const auto& keys = parting.second.keys;
@@ -150,8 +152,9 @@ Detected Stopped(const Situation& s) {
     cause.evidence = "it was stopped by a signal (SIGTERM), and " + cause.evidence;
   }
   if (s.home != nullptr) {
-    if (const auto& own = s.WeighAgainst(*s.home).parting.first; own.has_only_maybe_deleted())
-      Append(cause.note, NoteBeforeStart(own, s.name, TargetArguments(s.commands)));
+    if (const auto& parting = s.WeighAgainst(*s.home).parting;
+        etcd::JudgeLoss(parting).maybe_deleted > 0)
+      Append(cause.note, NoteBeforeStart(parting.first, s.name, TargetArguments(s.commands)));
     OfferReplacement(s, "if etcd exits again, replace this member", cause);
   } else if (!s.not_asked.empty()) {
     cause.question = fmt::format("{} {} lost for good?", Plural(s.not_asked.size(), "is", "are"),

@@ -29,10 +29,10 @@ bool MayGiveWay(const etcd::Copy& own, const OtherCopy& other, const etcd::Parti
   if (own.serves && parting.has_common_past) return false;
   // A directory beside this one may hold another etcd, such as the one for events.
   if (other.is_outside && own.cluster_id != other.data.cluster_id && !parting.has_common_past &&
-      own.serves && parting.first.matters()) {
+      own.serves && etcd::JudgeLoss(parting).certainty != etcd::Certainty::kNone) {
     return false;
   }
-  return etcd::HasObjectsToLose(parting.Reversed()).is_yes();
+  return etcd::IsRival(parting.Reversed());
 }
 
 }  // namespace
@@ -65,7 +65,7 @@ Balance Weigh(etcd::Copy own, const MemberState& other) {
   const bool is_same_cluster = other.cluster_id == own.cluster_id && other.member.id != 0;
   if (own.revision > 1 && is_same_cluster && !theirs.keys) own.unapplied_writes = 0;
   const etcd::Parting parting = etcd::FindParting(own, theirs);
-  const bool has_objects_there = etcd::HasObjectsToLose(parting.Reversed()).is_yes();
+  const bool has_objects_there = etcd::IsRival(parting.Reversed());
   const bool has_more = own.usable() && etcd::MayBeBetterThanCluster(parting);
   const bool has_fewer = parting.first.is_restore
                              ? !etcd::DoesRestoreStand(parting)
@@ -115,8 +115,8 @@ std::optional<BetterLocalCopy> FindBetterCopy(const Observations& seen, bool is_
   }
   const bool is_usable = !has_nothing && all.standings[0].writes > 0;
   const bool needs_choice =
-      all.needs_choice ||
-      (is_usable && (!all.Between(best, 0).is_one_history() || all.Lost(best, 0).matters()));
+      all.needs_choice || (is_usable && (!all.Between(best, 0).is_one_history() ||
+                                         etcd::NeedsConsent(all.Verdict(best, 0))));
   return BetterLocalCopy{candidates[best - 1], all.standings[best].writes,
                          has_nothing ? etcd::OwnPart() : all.Lost(best, 0), std::move(balance),
                          needs_choice ? all.survivors[rival].label : ""};

@@ -231,10 +231,10 @@ Result<std::vector<std::string>> CheckOtherCopies(const Situation& s, const Appl
   for (const OtherCopy& copy : s.copies) {
     if (copy.is_given_up) continue;
     const etcd::Parting parting = etcd::FindParting(copy.data, kept);
-    const etcd::OwnPart& theirs = parting.first;
+    etcd::LossVerdict verdict = etcd::JudgeLoss(parting);
     // A restore that was set aside has been undone already.
-    const bool undoes_restore = theirs.may_be_restore && copy.is_other_member;
-    if (theirs.none() && !undoes_restore) continue;
+    if (!copy.is_other_member) verdict.undoes_restore = false;
+    if (parting.first.is_contained() && !verdict.undoes_restore) continue;
     const bool is_unknown = !copy.data.unreadable.empty();
     std::string line =
         is_unknown ? fmt::format("{} may have newer data, and cannot be read: {}", copy.data.label,
@@ -243,9 +243,7 @@ Result<std::vector<std::string>> CheckOtherCopies(const Situation& s, const Appl
     const bool is_replaced =
         parting.second.is_restore ||
         (kept.replaced_cluster && !copy.is_other_member && !parting.is_one_history());
-    const bool has_more =
-        undoes_restore ||
-        (!is_replaced && (parting.is_one_history() || etcd::HasObjectsToLose(parting).is_yes()));
+    const bool has_more = verdict.undoes_restore || (!is_replaced && etcd::NeedsConsent(verdict));
     const bool is_better = is_unknown || (has_more && !copy.data.is_beyond_repair);
     const bool is_alone = s.data.has_current_members && s.voters == 1 && !s.data.is_removed;
     if (is_better && s.has_data() && !intent.restores_backup && !intent.accepts_loss &&

@@ -2,6 +2,7 @@
 
 #include "rescue/etcd/backup/backup_keys.h"
 #include "rescue/etcd/compare/read_keys.h"
+#include "rescue/etcd/compare/verdict.h"
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/etcd/inspect/wal_continuity.h"
 #include "rescue/etcd/plan/plan_steps.h"
@@ -116,8 +117,10 @@ Status ExplainLossByContents(const FileView& data, const etcd::Findings& old, co
   const etcd::Parting& parting = *restore.parting;
   const etcd::OwnPart& lost = parting.first;
   const bool is_one_history = parting.is_one_history() || parting.has_only_wrong_values;
-  restore.is_other_past = !is_one_history && (lost.matters() || lost.writes.at_least > 0);
-  restore.loses_keys = lost.matters() && !lost.writes.none() && !lost.only_lags;
+  const bool has_objects =
+      !lost.is_contained() && etcd::JudgeLoss(parting).certainty != etcd::Certainty::kNone;
+  restore.is_other_past = !is_one_history && (has_objects || lost.writes.at_least > 0);
+  restore.loses_keys = has_objects && !lost.writes.none() && !lost.only_lags;
   facts.loss = etcd::Loss::Nothing();
   facts.loss.users = lost.has_own_users;
   if (lost.writes.none() && !facts.loss.users) {
@@ -133,7 +136,7 @@ Status ExplainLossByContents(const FileView& data, const etcd::Findings& old, co
   facts.loss.revisions = facts.loss.writes =
       facts.loss.unknown ? lost.writes.at_least : *lost.writes.at_most;
   ListKeys(lost, facts);
-  if (lost.none()) {
+  if (lost.is_contained()) {
     facts.causes.push_back({kNoLaterKeys});
     return {};
   }
@@ -141,10 +144,10 @@ Status ExplainLossByContents(const FileView& data, const etcd::Findings& old, co
   if (lost.writes.none() || lost.only_lags) return {};
   if (parting.has_only_wrong_values && lost.writes.at_least == 0) return {};
   // A revision bump is a fork too, but does not make the backup another history's.
-  facts.causes.push_back({is_one_history || parting.second.none() ? kMemberIsNewer
-                          : !parting.differs                      ? kUnknownHistory
-                          : parting.has_common_past               ? kDivergedHistory
-                                                                  : kOtherCluster});
+  facts.causes.push_back({is_one_history || parting.second.is_contained() ? kMemberIsNewer
+                          : !parting.differs                              ? kUnknownHistory
+                          : parting.has_common_past                       ? kDivergedHistory
+                                                                          : kOtherCluster});
   return {};
 }
 

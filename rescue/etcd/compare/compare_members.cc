@@ -172,14 +172,10 @@ class Ranker {
     return copies_[copy].damage.empty() || copies_[copy].repair_loss || standing(copy).base;
   }
 
-  bool CanBeKept(std::size_t copy) const {
-    return copies_[copy].usable() && (!copies_[copy].is_beyond_repair || standing(copy).base);
-  }
-
   // Only a restore can use a removed member, so it is kept only for writes that no other copy has.
   bool IsRemovedInVain(std::size_t copy) const {
     return copies_[copy].removed && std::ranges::any_of(all_, [&](std::size_t other) {
-             return CanBeKept(other) && !copies_[other].removed &&
+             return result_.CanBeKept(other) && !copies_[other].removed &&
                     standing(other).writes >= standing(copy).writes;
            });
   }
@@ -188,13 +184,14 @@ class Ranker {
   bool IsKeptCurrent(std::size_t number, const Numbers& history) const {
     const Copy& copy = copies_[number];
     return copy.serves && !copy.is_damaged() && !copy.learner &&
-           std::ranges::all_of(
-               history, [&](std::size_t other) { return result_.Lost(number, other).none(); });
+           std::ranges::all_of(history, [&](std::size_t other) {
+             return result_.Lost(number, other).is_contained();
+           });
   }
 
   CopyRank RankOfCopy(std::size_t number, const Numbers& history) const {
     const Copy& copy = copies_[number];
-    return {.can_be_kept = CanBeKept(number),
+    return {.can_be_kept = result_.CanBeKept(number),
             .has_writes = standing(number).writes > 0,
             .is_member_or_needed = !IsRemovedInVain(number),
             .has_no_alarm = !HasCorruptAlarm(copy, copies_),
@@ -311,13 +308,13 @@ class Ranker {
   }
 
   bool IsCandidate(std::size_t copy) const {
-    return CanBeKept(copy) && standing(copy).writes > 0 &&
+    return result_.CanBeKept(copy) && standing(copy).writes > 0 &&
            notes_.suspicions[copy] == Suspicion::kNone;
   }
 
   HistoryRank RankOfHistory(const Numbers& history, const std::vector<Numbers>& histories) const {
     const std::size_t best = history.front();
-    return {.can_be_kept = CanBeKept(best),
+    return {.can_be_kept = result_.CanBeKept(best),
             .has_writes = standing(best).writes > 0,
             .is_not_outvoted = notes_.suspicions[best] != Suspicion::kOutvoted,
             .has_no_alarm = notes_.suspicions[best] != Suspicion::kCorruptAlarm,

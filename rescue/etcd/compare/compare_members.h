@@ -63,6 +63,13 @@ struct Comparison {
   const OwnPart& Lost(std::size_t kept, std::size_t given_up) const {
     return Between(kept, given_up).second;
   }
+  LossVerdict Verdict(std::size_t kept, std::size_t given_up) const {
+    return JudgeLoss(Between(given_up, kept));
+  }
+  // Whether it can be started or repaired, if need be on another copy's database.
+  bool CanBeKept(std::size_t copy) const {
+    return survivors[copy].usable() && (!survivors[copy].is_beyond_repair || standings[copy].base);
+  }
   // The copies of one history, best first.
   std::vector<std::size_t> History(std::size_t number) const;
 };
@@ -70,12 +77,17 @@ struct Comparison {
 // `copies` carry their hashes at the common revision where those could be made.
 Comparison Compare(std::vector<Copy> copies);
 
-// Returns a line for each history, or unreadable copy, that has writes which `kept` lacks: "2 objects
-// that only m1 and m2 have: 2 Secrets in shop". The copies in `except` are left out.
-std::vector<std::string> DescribeLosses(const Comparison& comparison, std::size_t kept,
-                                        const std::vector<std::size_t>& except = {});
+// What keeping one copy costs, with a line for each history or unreadable copy that it gives up.
+struct Cost {
+  // These need consent: "2 objects that only m1 and m2 have: 2 Secrets in shop".
+  std::vector<std::string> lost;
+  std::vector<std::string> notes;  // sentences on what needs none
+};
+// The copies in `except` are left out.
+Cost CostOfKeeping(const Comparison& comparison, std::size_t kept,
+                   const std::vector<std::size_t>& except = {});
 
-// The same with one line for each key.
+// Returns one line for each key that keeping this copy loses.
 std::vector<std::string> ListLostKeys(const Comparison& comparison, std::size_t kept);
 
 inline constexpr const char* kChooseHistory =

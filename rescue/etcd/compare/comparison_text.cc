@@ -93,7 +93,7 @@ std::string WhyAfter(const Comparison& comparison, const RankingNotes& notes, st
         "it is unknown whether it has the history of {}, so they must not be started together",
         best);
   }
-  if (parting.second.none())
+  if (parting.second.is_contained())
     return fmt::format("{} has all its writes, but they are no longer one cluster", best);
   return parting.has_common_past || !parting.first.keys
              ? fmt::format("its history has forked from that of {}", best)
@@ -162,7 +162,8 @@ void WarnAboutRecommended(Comparison& comparison) {
     // The database of etcd 3.4 records no term, but all entries that it has applied were committed.
     const bool is_ahead =
         other.has_log && best.has_log ? LogAhead(other, best) : other.last_index > best.last_index;
-    if (!is_ahead || (best.serves && comparison.Lost(*comparison.recommended, number).none()))
+    if (!is_ahead ||
+        (best.serves && comparison.Lost(*comparison.recommended, number).is_contained()))
       continue;
     comparison.warnings.push_back(
         fmt::format("{} is not recommended, but its Raft log ends later ({}): entries that exist "
@@ -278,6 +279,7 @@ void CompareHashes(Comparison& comparison) {
 struct Holders {
   std::size_t fullest = 0;  // It has what the others have, too.
   std::vector<std::string> labels = {};
+  bool needs_consent = false;
 };
 
 std::vector<Holders> FindHolders(const Comparison& comparison, std::size_t kept,
@@ -286,10 +288,18 @@ std::vector<Holders> FindHolders(const Comparison& comparison, std::size_t kept,
   for (std::size_t number = 0; number < comparison.survivors.size(); ++number) {
     std::vector<std::size_t> copies = comparison.History(number);
     std::erase_if(copies, [&](std::size_t copy) {
-      return !comparison.Lost(kept, copy).is_given_up() || compat::Contains(except, copy);
+      const LossVerdict verdict = comparison.Verdict(kept, copy);
+      return compat::Contains(except, copy) ||
+             (comparison.Lost(kept, copy).is_contained() && !NeedsConsent(verdict) &&
+              verdict.maybe_deleted == 0);
     });
     if (copies.empty()) continue;
     Holders& holders = all.emplace_back();
+    const auto needs_consent = [&](std::size_t copy) {
+      return NeedsConsent(comparison.Verdict(kept, copy));
+    };
+    holders.needs_consent = std::ranges::any_of(copies, needs_consent);
+    if (holders.needs_consent) std::erase_if(copies, std::not_fn(needs_consent));
     holders.fullest = std::ranges::max(copies, {}, [&](std::size_t copy) {
       const OwnPart& lost = comparison.Lost(kept, copy);
       return std::tuple(!lost.writes.at_most, comparison.standings[copy].position,
@@ -308,11 +318,12 @@ std::string DescribeKeeping(const Comparison& comparison, std::size_t kept) {
   const std::uint64_t by_repair =
       comparison.standings[kept].base ? 0 : copy.repair_loss.value_or(0);
   const std::vector<Holders> holders = FindHolders(comparison, kept);
-  if (holders.size() == 1 && by_repair == 0) {
+  if (holders.size() == 1 && by_repair == 0 &&
+      (holders[0].needs_consent || comparison.needs_choice)) {
     const OwnPart& lost = comparison.Lost(kept, holders[0].fullest);
     if (lost.keys || lost.may_be_restore) return DescribeChoice(copy.label, lost);
   }
-  std::vector<std::string> losses = DescribeLosses(comparison, kept);
+  std::vector<std::string> losses = CostOfKeeping(comparison, kept).lost;
   if (by_repair > 0)
     losses.push_back(Describe(WriteCount{by_repair, std::nullopt}) + " by its repair");
   return losses.empty()
@@ -356,24 +367,30 @@ void ExplainRanking(const RankingNotes& notes, Comparison& comparison) {
   }
 }
 
-std::vector<std::string> DescribeLosses(const Comparison& comparison, std::size_t kept,
-                                        const std::vector<std::size_t>& except) {
-  std::vector<std::string> losses;
+Cost CostOfKeeping(const Comparison& comparison, std::size_t kept,
+                   const std::vector<std::size_t>& except) {
+  Cost cost;
   const std::string& name = comparison.survivors[kept].label;
   for (const Holders& holders : FindHolders(comparison, kept, except)) {
     const Copy& copy = comparison.survivors[holders.fullest];
     const OwnPart& lost = comparison.Lost(kept, holders.fullest);
-    if (!copy.unreadable.empty()) {
-      losses.push_back(fmt::format("any newer writes of {} ({})", copy.label, copy.unreadable));
-    } else if (!lost.none() || lost.loses_deleted()) {
-      losses.push_back(DescribeLoss(lost, name, holders.labels));
+    if (!holders.needs_consent) {
+      cost.notes.push_back(
+          comparison.Verdict(kept, holders.fullest).maybe_deleted > 0
+              ? DescribeMaybeDeleted(lost, copy.label, name) +
+                    ". `etcd-rescue deleted --from` can fetch them"
+              : fmt::format("keeping {} loses {}", name, DescribeLoss(lost, name, holders.labels)));
+    } else if (!copy.unreadable.empty()) {
+      cost.lost.push_back(fmt::format("any newer writes of {} ({})", copy.label, copy.unreadable));
+    } else if (!lost.is_contained() || lost.counts_deleted() || !lost.may_be_restore) {
+      cost.lost.push_back(DescribeLoss(lost, name, holders.labels));
     }
     if (lost.may_be_restore) {
-      losses.push_back((lost.is_restore ? "the restore of " : "what may be a restore of ") +
-                       JoinWithAnd(holders.labels));
+      cost.lost.push_back((lost.is_restore ? "the restore of " : "what may be a restore of ") +
+                          JoinWithAnd(holders.labels));
     }
   }
-  return losses;
+  return cost;
 }
 
 std::vector<std::string> ListLostKeys(const Comparison& comparison, std::size_t kept) {
@@ -389,16 +406,17 @@ std::vector<Choice> ListChoices(const Comparison& comparison) {
   std::vector<Choice> choices;
   for (const std::size_t copy : comparison.ranking) {
     const Copy& data = comparison.survivors[copy];
-    if (!data.usable() || (data.is_beyond_repair && !comparison.standings[copy].base)) continue;
+    if (!comparison.CanBeKept(copy)) continue;
     // A copy is no choice of its own if a better one has all of its writes.
     const bool is_contained = std::ranges::any_of(choices, [&](const Choice& better) {
       const bool is_whole = comparison.survivors[better.kept].repair_loss.value_or(0) == 0 ||
                             comparison.standings[better.kept].base;
       const bool is_open =
           comparison.needs_choice && NeedsChoice(comparison.Between(better.kept, copy));
-      const OwnPart& lost = comparison.Lost(better.kept, copy);
       return comparison.standings[copy].writes == 0 || comparison.standings[copy].is_outvoted ||
-             (is_whole && !is_open && (lost.none() || lost.has_only_maybe_deleted()));
+             (is_whole && !is_open &&
+              (comparison.Lost(better.kept, copy).is_contained() ||
+               !NeedsConsent(comparison.Verdict(better.kept, copy))));
     });
     if (is_contained) continue;
     std::string text = DescribeKeeping(comparison, copy);

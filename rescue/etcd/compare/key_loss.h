@@ -28,7 +28,7 @@ struct KeyLoss {
   KeySet missing;  // Only the copy that is given up has them.
   KeySet changed;  // Both have them, and the kept copy lacks the other's last change.
   KeySet revived;  // The copy that is given up has deleted them, and the kept one has not.
-  KeySet deleted;  // The kept copy has deleted them. See OwnPart::loses_deleted.
+  KeySet deleted;  // The kept copy has deleted them. See OwnPart::counts_deleted.
   std::uint64_t heartbeats = 0;
   std::uint64_t unproven = 0;  // keys that differ, but are corrupt, stale or uncommitted
   std::uint64_t newest = 0;    // the revision of the last missing or changed key, without bumps

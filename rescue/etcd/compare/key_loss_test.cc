@@ -50,9 +50,12 @@ TEST_CASE("HeartbeatsNeverOutweighObjects") {
                           .PutMany("/registry/deployments/shop/d", 2);
   const Comparison pair = Compare({idle.OnDisk("cp-0"), used.OnDisk("cp-1")});
   CHECK(pair.recommended == 1U);
-  CHECK(ChoicesOf(pair) ==
-        Texts{"keeping cp-1 loses no object, only heartbeats and events",
-              "keeping cp-0 loses 6 objects: 4 Secrets and 2 Deployments in shop"});
+  CHECK(ChoicesOf(pair).empty());
+  CHECK(CostOfKeeping(pair, 1).lost.empty());
+  CHECK(CostOfKeeping(pair, 1).notes ==
+        Texts{"keeping cp-1 loses no object, only heartbeats and events on cp-0"});
+  CHECK(CostOfKeeping(pair, 0).lost ==
+        Texts{"6 objects that only cp-1 has: 4 Secrets and 2 Deployments in shop"});
   CHECK(ListLostKeys(pair, 0).at(0) == "lost: /registry/deployments/shop/d1");
   CHECK(pair.Lost(1, 0).writes == WriteCount{903, 903});
 }
@@ -102,7 +105,7 @@ TEST_CASE("AKeyThatTheLaterCopyLacksMayHaveBeenDeleted") {
   Copy member = AtEntry(behind.OnDisk("A"), 400);
   Copy cluster = AtEntry(ahead.Serving("B"), 500);
   const Parting unknown = FindParting(member, cluster);
-  CHECK((unknown.is_one_history() && unknown.first.has_only_maybe_deleted()));
+  CHECK((unknown.is_one_history() && JudgeLoss(unknown).maybe_deleted == 1));
   // A backup is no member whose leader has decided about this one's writes.
   CHECK(FindParting(member, ahead.OnDisk("B")).relation == Relation::kUnknown);
   CHECK(DescribeLoss(unknown.first, "B") == "1 object: 1 Pod in shop, which B may have deleted");
@@ -110,15 +113,15 @@ TEST_CASE("AKeyThatTheLaterCopyLacksMayHaveBeenDeleted") {
   SECTION("which counts for a member that serves by itself, unless that skips all writes") {
     member.serves = true;
     ++member.cluster_id;
-    CHECK(HasObjectsToLose(FindParting(member, cluster)).is_yes());
+    CHECK(JudgeLoss(FindParting(member, cluster)).certainty == Certainty::kProven);
     member.damage = {"its WAL was deleted, and etcd has created a new one"};
     member.origin = LogOrigin::kBootstrap;
     member.last_index = member.commit = 6;
-    CHECK(FindParting(member, cluster).first.has_only_maybe_deleted());
+    CHECK(JudgeLoss(FindParting(member, cluster)).maybe_deleted == 1);
   }
   SECTION("unless the leader remembers where that log has ended") {
     cluster.followers = {{1, 0, 390}};
-    CHECK(FindParting(member, cluster).first.has_only_maybe_deleted());
+    CHECK(JudgeLoss(FindParting(member, cluster)).maybe_deleted == 1);
     cluster.followers = {{1, 400, 401}};
     CHECK(FindParting(member, cluster).first.writes.none());
   }
@@ -138,7 +141,7 @@ TEST_CASE("ACopyThatIsFarBehindOnlyLags") {
   const Comparison pair =
       Compare({AtEntry(Shop().OnDisk("A"), 400), AtEntry(ahead.OnDisk("B"), 1400)});
   CHECK(pair.History(0).size() == 2);
-  CHECK(DescribeLosses(pair, 1).empty());
+  CHECK(CostOfKeeping(pair, 1).lost.empty());
 }
 
 TEST_CASE("OnlyARecordedRestoreStandsAndOnlyWhileTheOldClusterIsDown") {
@@ -159,8 +162,9 @@ TEST_CASE("OnlyARecordedRestoreStandsAndOnlyWhileTheOldClusterIsDown") {
       old.serves = serves;
       const Comparison pair = Compare({old, restored});
       CHECK((pair.needs_choice && !pair.recommended));
-      CHECK(DescribeLosses(pair, 0) == Texts{"1 object that old has deleted: 1 ConfigMap in shop",
-                                             "what may be a restore of new"});
+      CHECK(CostOfKeeping(pair, 0).lost ==
+            Texts{"1 object that old has deleted: 1 ConfigMap in shop",
+                  "what may be a restore of new"});
     }
   }
   not_started.replaced_cluster = old.cluster_id;
@@ -282,7 +286,7 @@ TEST_CASE("TheWritesThatAreOnlyInTheWalAreCompared") {
   Copy database = CopyAtRevision("database", whole.revision);
   database.keys = ReadKeys(*data, findings);
   const Parting parting = FindParting(whole, database);
-  CHECK((parting.is_one_history() && parting.second.none()));
+  CHECK((parting.is_one_history() && parting.second.is_contained()));
   CHECK(parting.first.keys->any());
 }
 

@@ -112,7 +112,7 @@ std::string DescribeLoss(const OwnPart& lost, std::string_view kept,
                                                          Plural(holders.size(), "has", "have"));
   const std::string on = holders.empty() ? "" : " on " + names;
   if (!lost.keys) {
-    return lost.none() ? "nothing" : Describe(lost.writes) + only;
+    return lost.is_contained() ? "nothing" : Describe(lost.writes) + only;
   }
   const KeyLoss& keys = *lost.keys;
   std::vector<std::string> parts;
@@ -125,15 +125,15 @@ std::string DescribeLoss(const OwnPart& lost, std::string_view kept,
                     DescribeDoubt(keys.changed, kept, "replaced"));
   }
   if (keys.revived.count > 0) parts.push_back("the deletion of " + DescribeKeys(keys.revived, on));
-  if (lost.loses_deleted()) {
+  if (lost.counts_deleted()) {
     parts.push_back(DescribeKeys(keys.deleted, fmt::format(" that {} has deleted", kept)));
   }
   if (lost.has_own_users) parts.push_back("changes to users, roles or authentication" + on);
   if (!parts.empty()) {
-    const bool is_complete = lost.none() ? !keys.may_hide_deletions : keys.is_complete;
+    const bool is_complete = lost.is_contained() ? !keys.may_hide_deletions : keys.is_complete;
     return fmt::format("{}{}", is_complete ? "" : "at least ", fmt::join(parts, "; and "));
   }
-  if (lost.none()) return "nothing";
+  if (lost.is_contained()) return "nothing";
   if (!keys.is_complete) return Describe(lost.writes) + only;
   if (keys.heartbeats == 0)
     return fmt::format("no {}{}", keys.is_kubernetes ? "object" : "key", on);
@@ -147,7 +147,7 @@ std::string DescribeChoice(std::string_view kept, const OwnPart& lost) {
   if (!lost.may_be_restore) return fmt::format("keeping {} loses {}", kept, loss);
   return fmt::format("keeping {} {}{}", kept,
                      lost.is_restore ? "undoes the restore" : "may undo a restore",
-                     lost.none() && !lost.loses_deleted() ? "" : ", and loses " + loss);
+                     lost.is_contained() && !lost.counts_deleted() ? "" : ", and loses " + loss);
 }
 
 std::string DescribeBothChoices(const Parting& parting, std::string_view first,
@@ -178,7 +178,7 @@ std::vector<std::string> ListLostKeys(const OwnPart& lost) {
   add(lost.keys->missing, "lost", " (may have been deleted)");
   add(lost.keys->changed, "differs", " (may have been replaced)");
   add(lost.keys->revived, "comes back", "");
-  if (lost.loses_deleted()) add(lost.keys->deleted, "stays deleted", "");
+  if (lost.counts_deleted()) add(lost.keys->deleted, "stays deleted", "");
   return lines;
 }
 

@@ -2,7 +2,7 @@
 // Every interface uses these words.
 #pragma once
 
-#include "rescue/etcd/compare/parting.h"
+#include "rescue/etcd/compare/verdict.h"
 
 namespace rescue::etcd {
 

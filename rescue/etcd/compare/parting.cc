@@ -343,6 +343,7 @@ class CopyPair {
   void Complete(const PairSide& own, const PairSide& other, OwnPart& part) const {
     part.total_writes = own.last - 1;
     part.serves = own.copy.serves && !SkipsWrites(own.copy);
+    part.is_overtaken = other.copy.serves && !own.copy.serves;
     part.has_same_leader = own.copy.serves && ServesInClusterOf(other.copy, own.copy);
     if (!is_lag_proven_ || !(part.only_lags || HaveSameWrites()))
       part.writes = CountOwn(own, other);
@@ -356,7 +357,7 @@ class CopyPair {
           FindKeyLoss(own.keys(), other.keys(), match_, /*is_tail_void=*/part.has_same_leader);
     }
     part.may_be_earlier = MayBeEarlier(own, other, part);
-    const bool has_own_writes = !part.none();
+    const bool has_own_writes = !part.is_contained();
     part.has_own_users = HasOwnUsers(own, other, part.only_lags);
     if (has_own_writes && part.keys->may_hide_deletions) part.keys->is_complete = false;
     if (has_own_writes) return;

@@ -34,7 +34,7 @@ std::string_view Name(Relation relation);
 // For copies that have no Raft log, by their records alone.
 Relation RelationOf(const KeyMatch& match);
 
-// What is lost by giving up one copy of a pair.
+// What one copy of a pair has that the other lacks.
 struct OwnPart {
   WriteCount writes = {};
   std::optional<KeyLoss> keys = {};  // absent unless the keys of both are known
@@ -51,26 +51,18 @@ struct OwnPart {
   bool has_same_leader = false;      // Both serve as members of one cluster.
   bool is_serving_majority = false;  // It is intact, and more members have its history.
 
-  bool none() const { return (writes.none() || only_lags) && !has_own_users; }
-  // An object that the other copy may have deleted counts only if this is no earlier state of that.
-  bool loses_objects() const {
-    return keys && (keys->certain() > 0 || (keys->missing.count > 0 && !may_be_earlier));
-  }
-  // Whether all that it has to lose are such objects. They are named, and decide nothing.
-  bool has_only_maybe_deleted() const {
-    return keys && keys->missing.count > 0 && !loses_objects() && !loses_deleted() &&
-           !has_own_users && !may_be_restore;
-  }
+  // The other copy has gone on without it, so what that has deleted since is no loss.
+  bool is_overtaken = false;
+
+  // What is known about the writes that could not be compared by their keys.
+  enum class Gap { kNotExamined, kHarmless, kMayHideLoss } gap = Gap::kNotExamined;
+
+  // Whether the other copy has all its writes. Only verdict.h says whether something is lost.
+  bool is_contained() const { return (writes.none() || only_lags) && !has_own_users; }
   // Whether it has objects that the other history has deleted, and is not just an earlier state of that.
-  bool loses_deleted() const {
+  bool counts_deleted() const {
     return keys && keys->deleted.count > 0 && !only_lags && !has_same_leader &&
-           (may_be_restore || serves || writes.at_least > 0);
-  }
-  // Whether there is anything to say about giving it up.
-  bool is_given_up() const { return !none() || may_be_restore || loses_deleted(); }
-  // Whether it has, or may have, more than heartbeats.
-  bool matters() const {
-    return !none() && (has_own_users || !keys || keys->any() || !keys->is_complete);
+           (may_be_restore || (!is_overtaken && (serves || writes.at_least > 0)));
   }
 };
 

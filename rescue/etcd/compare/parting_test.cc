@@ -160,8 +160,8 @@ TEST_CASE("AClusterMayReachTheNextUnitByWriting") {
 TEST_CASE("ACopyThatCannotBeReadIsUnknownAndNotAbsent") {
   const Comparison pair = Compare({UnreadableCopy("A", "it is locked"), MemberAfter("B", 20)});
   CHECK(pair.recommended == 1U);
-  CHECK(HasObjectsToLose(pair.Between(0, 1)).is_unknown());
-  CHECK(DescribeLosses(pair, 1) ==
+  CHECK(JudgeLoss(pair.Between(0, 1)).certainty == Certainty::kUnknown);
+  CHECK(CostOfKeeping(pair, 1).lost ==
         std::vector<std::string>{"any newer writes of A (it is locked)"});
 }
 
@@ -209,7 +209,7 @@ TEST_CASE("AnIntactDatabaseIsABaseOnlyIfTheWalReachesBackToIt") {
   CHECK(Compare({corrupt, intact}).standings[0].base == 1U);
   const Comparison has_gap = Compare({corrupt, MemberAfter("B", 249)});
   CHECK((has_gap.recommended == 1U && !has_gap.standings[0].base));
-  CHECK(DescribeLosses(has_gap, 1) == std::vector<std::string>{"81 writes that only A has"});
+  CHECK(CostOfKeeping(has_gap, 1).lost == std::vector<std::string>{"81 writes that only A has"});
 }
 
 }  // namespace

@@ -1,16 +1,13 @@
 // Which copy of a pair to keep, and when only the operator can say. Pure.
 #pragma once
 
-#include "rescue/etcd/compare/parting.h"
+#include "rescue/etcd/compare/verdict.h"
 
 namespace rescue::etcd {
 
-// Whether giving up the first copy loses objects, or undoes what may be a restore. How many objects
-// does not matter, and heartbeats never count.
-Fact HasObjectsToLose(const Parting& parting);
-
-// Whether giving up the first copy loses keys, and so needs consent.
-bool LosesKeys(const Parting& parting);
+// Whether the first copy has something that the operator may prefer to the second: objects, or a
+// restore that the second would change. How many objects does not matter.
+bool IsRival(const Parting& parting);
 
 // Whether the first copy, a member, has to be weighed against the second, a cluster that serves.
 bool MayBeBetterThanCluster(const Parting& parting);

@@ -529,14 +529,18 @@ json ToJson(const Comparison& comparison) {
       const OwnPart& part = comparison.Lost(kept, other);
       const WriteCount& lost = part.writes;
       if (other != kept) relations[label(other)] = Name(comparison.Between(kept, other).relation);
-      if (lost.none() && !part.is_given_up()) continue;
-      loses.push_back({{"place", label(other)},
-                       {"text", DescribeChoice(label(kept), part)},
-                       {"undoes_restore", part.may_be_restore},
-                       {"users", part.has_own_users},
-                       {"keys", part.keys ? ToJson(*part.keys) : json()},
-                       {"at_least", lost.at_least},
-                       {"at_most", lost.at_most ? json(*lost.at_most) : json()}});
+      const LossVerdict verdict = comparison.Verdict(kept, other);
+      if (lost.none() && !NeedsConsent(verdict)) continue;
+      loses.push_back(
+          {{"place", label(other)},
+           {"text", DescribeChoice(label(kept), part)},
+           {"verdict", WordFor(verdict.certainty, {"none", "possible", "proven", "unknown"})},
+           {"needs_consent", NeedsConsent(verdict)},
+           {"undoes_restore", part.may_be_restore},
+           {"users", part.has_own_users},
+           {"keys", part.keys ? ToJson(*part.keys) : json()},
+           {"at_least", lost.at_least},
+           {"at_most", lost.at_most ? json(*lost.at_most) : json()}});
     }
     const Standing& standing = comparison.standings[kept];
     return {{"keep", label(kept)},

@@ -14,7 +14,6 @@
 namespace rescue::etcd {
 namespace {
 
-constexpr std::string_view kRehearsalFailed = "rehearsal-failed";
 constexpr std::string_view kNoWay =
     "restore from a backup[ (<--from>)], or use another survivor; nothing was changed";
 
@@ -491,20 +490,19 @@ Result<Advice> Advise(const FileView& data, const Findings& findings, const Plan
   return advice;
 }
 
+RepairVerdict JudgeRepair(const Advice& advice) {
+  if (advice.recommended) return {Fact::Yes(), &advice.alternatives[*advice.recommended]};
+  const bool lacks_option = std::ranges::any_of(advice.alternatives, [](const Alternative& way) {
+    return way.error && way.error->kind == ErrorKind::kUsage;
+  });
+  return {lacks_option ? Fact::Unknown() : Fact::No()};
+}
+
 Result<RehearsedPlan> Rehearse(const FileView& data, const Findings& before, Plan plan) {
-  auto done = ReadAll(data, [&](const FileView& files) { return RehearseOn(files, before, plan); });
-  if (done) return RehearsedPlan(std::move(plan), std::move(done->after), std::move(done->verdict));
-  Error error = std::move(done).error();
-  if (error.code != kRehearsalFailed) return Fail(std::move(error));
-  PlanOptions base;
-  base.token = "etcd-rescue";  // only to see whether new IDs are a way
-  ASSIGN_OR_RETURN(const Advice advice, Advise(data, before, base, /*all=*/true));
-  if (advice.recommended) {
-    const Alternative& way = advice.alternatives[*advice.recommended];
-    error.hint = Offer("[use {} instead (loses {})]", way.flags, SummarizeLoss(*way.facts));
-    error.retry = way.retry;
-  }
-  return Fail(std::move(error));
+  ASSIGN_OR_RETURN(auto done, ReadAll(data, [&](const FileView& files) {
+                     return RehearseOn(files, before, plan);
+                   }));
+  return RehearsedPlan(std::move(plan), std::move(done.after), std::move(done.verdict));
 }
 
 }  // namespace rescue::etcd

@@ -230,8 +230,10 @@ class RehearsedPlan {
   BootVerdict verdict_;
 };
 
+inline constexpr std::string_view kRehearsalFailed = "rehearsal-failed";
+
 // Inspects `data` as it would be after the plan's edits and boots it in the simulator, by the rule
-// of every etcd version that may start it. Fails ("rehearsal-failed", kDataDamaged) when the
+// of every etcd version that may start it. Fails (kRehearsalFailed, kDataDamaged) when the
 // survivor would not lead alone.
 Result<RehearsedPlan> Rehearse(const FileView& data, const Findings& before, Plan plan);
 
@@ -269,6 +271,13 @@ struct Advice {
   std::optional<std::size_t> recommended;  // nothing when none is possible
   std::vector<Prose> reasons;              // one line each
 };
+
+// Whether a copy can be repaired by itself, and how. Every interface takes that from here.
+struct RepairVerdict {
+  Fact is_possible;  // unknown if only an option is missing, such as the member's name
+  const Alternative* way = nullptr;  // in the advice, with its options and its loss
+};
+RepairVerdict JudgeRepair(const Advice& advice);
 
 // `base` holds the options that hold for every strategy (and a token); its strategy and keep_ids do
 // not matter. Whether a way really works shows when its result is looked at. That costs as much as

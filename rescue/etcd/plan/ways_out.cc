@@ -128,7 +128,8 @@ bool WayOut::lacks_saved_writes() const {
 bool WayOut::gives_up_objects() const {
   if (kind != Kind::kRestore || replays_wal()) return false;
   return is_superseded || facts.HasCause(LossCause::Kind::kUncompared) ||
-         (!wrong && parting && IsProvenAhead(*parting) && parting->first.matters());
+         (!wrong && parting && IsProvenAhead(*parting) &&
+          JudgeLoss(*parting).certainty != Certainty::kNone);
 }
 
 Fact WayOut::is_member_ahead() const {

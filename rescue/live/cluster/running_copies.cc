@@ -56,7 +56,7 @@ const etcd::KeyIndex* FindKeysToCompare(const causes::MemberState& other,
 // This reads the whole WAL, so it is done only if this member seems to have keys of its own.
 void RuleOutLeadersWrites(const causes::MemberState& other, observe::Observation& observation) {
   const etcd::Parting parting = causes::Weigh(causes::OwnCopy(observation.seen), other).parting;
-  if (parting.is_explained || !etcd::LosesKeys(parting)) return;
+  if (parting.is_explained || etcd::JudgeLoss(parting).lost_objects == 0) return;
   etcd::MarkSupersededWrites(*observation.target.data, *observation.findings, *other.data,
                              observation.seen.data.summary);
 }

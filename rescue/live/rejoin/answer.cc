@@ -45,16 +45,14 @@ std::vector<std::string> StepsOf(const Outcome& outcome) {
   return steps;
 }
 
-bool IsOldDataRedundant(const Plan& plan) {
-  return !plan.continues() && plan.loss.is_proven_none();
-}
+bool IsOldDataRedundant(const Plan& plan) { return !plan.continues() && plan.loss.is_redundant(); }
 
 std::string Headline(const Plan& plan) {
   const std::string others = causes::NamesOf(plan.voters, " and ");
   if (plan.phase == causes::RejoinPhase::kCleanUp) {
     return fmt::format("{} has already rejoined the cluster of {}.", OwnName(plan), others);
   }
-  if (plan.loss.is_preferred()) {
+  if (plan.loss.is_better_copy()) {
     return fmt::format("{} may have better data than the cluster of {}.", OwnName(plan), others);
   }
   if (plan.loss.follows_restore()) {
@@ -73,6 +71,9 @@ void AddLossLines(const Loss& loss, bool lists_keys, std::vector<AnswerLine>& li
   lines.push_back({"choice", DescribeOtherChoice(loss)});
 }
 
+// Whether there are objects to name, although they need no consent.
+bool HasNote(const Loss& loss) { return loss.verdict().maybe_deleted > 0 && !loss.needs_consent(); }
+
 std::string FetchFromOldData(const Outcome& outcome) {
   return causes::FetchCommand(ShellWord(outcome.directory), outcome.kept_directory).text();
 }
@@ -82,7 +83,7 @@ std::string FetchCommand(const Outcome& outcome) {
   if (!outcome.is_verified || outcome.plan->continues()) return {};
   const Loss& loss = outcome.plan->loss;
   if (loss.is_only_in_wal) return {};
-  return loss.needs_consent() || loss.has_note() ? FetchFromOldData(outcome) : "";
+  return loss.needs_consent() || HasNote(loss) ? FetchFromOldData(outcome) : "";
 }
 
 std::string NoteOf(const Loss& loss) {
@@ -105,7 +106,7 @@ void AddNote(const Outcome& outcome, bool lists_keys, std::vector<AnswerLine>& l
 }
 
 std::string_view AdviceOnOldData(const Loss& loss) {
-  if (loss.is_proven_none()) return "delete this directory when you no longer need it";
+  if (loss.is_redundant()) return "delete this directory when you no longer need it";
   if (loss.keys().certain() > 0) return "keep this directory: it has writes that the cluster lacks";
   return kKeepUnproven;
 }
@@ -117,7 +118,7 @@ nlohmann::json WritesToJson(const etcd::WriteCount& writes) {
 
 // Says how far the comparison with the cluster went.
 std::string DescribeComparison(const Loss& loss) {
-  if (loss.is_proven_none()) return "the cluster has all of this member's writes";
+  if (loss.is_redundant()) return "the cluster has all of this member's writes";
   if (loss.compared == 0 && !loss.gap.empty())
     return (loss.is_wal_compared ? "only the WAL: " : "nothing: ") + loss.gap;
   const std::string keys = Plural(loss.compared, "# key", "# keys");
@@ -152,10 +153,10 @@ nlohmann::json PlanToJson(const Outcome& outcome) {
       {"warnings", plan.warnings},
       {"needs_accept_loss", plan.loss.needs_consent()},
       {"lost_keys", std::move(keys)},
-      {"lost_key_count", plan.loss.lost_key_count()},
+      {"lost_key_count", plan.loss.verdict().lost_objects},
       {"cluster_has_all_writes", IsOldDataRedundant(plan)},
       {"comparison", plan.continues() ? "" : DescribeComparison(plan.loss)}};
-  if (plan.loss.has_note()) {
+  if (HasNote(plan.loss)) {
     document["note"] = NoteOf(plan.loss);
     document["keys"] = etcd::ToJson(plan.loss.keys());
   }
@@ -177,10 +178,10 @@ std::vector<AnswerLine> DescribePlan(const Outcome& outcome, bool lists_keys) {
   const Plan& plan = *outcome.plan;
   std::vector<AnswerLine> lines = {{"", Headline(plan)}, {"why", plan.reason}};
   if (plan.loss.needs_consent()) AddLossLines(plan.loss, lists_keys, lines);
-  if (!plan.loss.gap.empty() || (!plan.loss.needs_consent() && !plan.loss.is_proven_none())) {
+  if (!plan.loss.gap.empty() || (!plan.loss.needs_consent() && !plan.loss.is_redundant())) {
     lines.push_back({"compared", DescribeComparison(plan.loss)});
   }
-  if (plan.loss.has_note()) AddNote(outcome, lists_keys, lines);
+  if (HasNote(plan.loss)) AddNote(outcome, lists_keys, lines);
   for (const std::string& warning : plan.warnings) lines.push_back({"warning", warning});
   std::size_t number = 0;
   for (const std::string& step : StepsOf(outcome)) {

@@ -5,10 +5,12 @@
 namespace rescue::rejoin {
 namespace {
 
+using Gap = etcd::OwnPart::Gap;
+
 bool HasFurtherKeys(const Loss& found, const Loss& stated) {
-  if (found.lost_key_count() > stated.lost_key_count()) return true;
+  if (found.verdict().lost_objects > stated.verdict().lost_objects) return true;
   const std::vector<std::string> names = stated.lost_keys();
-  if (names.size() < stated.lost_key_count()) return false;
+  if (names.size() < stated.verdict().lost_objects) return false;
   const std::set<std::string_view> known(names.begin(), names.end());
   return !std::ranges::all_of(found.lost_keys(),
                               [&](const auto& key) { return known.contains(key); });
@@ -23,45 +25,38 @@ const etcd::KeyLoss& Loss::keys() const {
 
 std::vector<std::string> Loss::lost_keys() const {
   std::vector<std::string> names;
-  if (!LosesKeys(parting)) return names;
+  if (verdict().lost_objects == 0) return names;
   for (const etcd::KeySet* set : {&keys().missing, &keys().changed, &keys().revived}) {
     for (const etcd::LostKey& key : set->names) names.push_back(key.name);
   }
   return names;
 }
 
-std::uint64_t Loss::lost_key_count() const {
-  return LosesKeys(parting) ? keys().missing.count + keys().changed.count + keys().revived.count
-                            : 0;
-}
-
 std::uint64_t Loss::unproven() const {
-  return keys().unproven + (LosesKeys(parting) ? 0 : keys().changed.count);
+  return keys().unproven + (verdict().lost_objects > 0 ? 0 : keys().changed.count);
 }
 
 bool Loss::follows_restore() const {
   return parting.second.may_be_restore && !parting.first.may_be_restore && !parting.first.serves;
 }
 
-bool Loss::is_preferred() const {
-  if (follows_restore() || (is_corrupt && parting.first.has_same_leader)) return false;
+bool Loss::is_better_copy() const {
+  if (is_beyond_repair || follows_restore() || (is_corrupt && parting.first.has_same_leader))
+    return false;
   // What the cluster may have deleted or replaced is no proof, even where it needs consent.
   const bool has_only_doubts = parting.has_common_past && keys().any() && keys().certain() == 0;
   if (has_only_doubts && !parting.first.may_be_restore) return false;
   // A request that is only in the WAL may have failed, so its count alone proves nothing.
-  const bool has_own_writes = (parting.first.writes.at_least > 0 && parting.first.matters()) ||
-                              LosesKeys(parting) || parting.second.total_writes == 0;
+  const bool has_own_writes = parting.first.writes.at_least > 0 || verdict().lost_objects > 0 ||
+                              parting.second.total_writes == 0;
   const bool is_readable_restore = parting.first.may_be_restore && parting.first.keys;
   return (has_own_writes || is_readable_restore) && etcd::MayBeBetterThanCluster(parting);
 }
 
-bool Loss::needs_consent() const {
-  return LosesKeys(parting) || gap_may_hide_loss || parting.first.may_be_restore || is_preferred();
-}
-
-bool Loss::is_proven_none() const {
-  return !needs_consent() && !has_note() && gap.empty() && unproven() == 0 &&
-         keys().heartbeats == 0 && (parting.first.writes.none() || keys().deleted.count == 0);
+bool Loss::is_redundant() const {
+  return verdict().certainty == etcd::Certainty::kNone && !needs_consent() && gap.empty() &&
+         unproven() == 0 && keys().heartbeats == 0 &&
+         (parting.first.writes.none() || keys().deleted.count == 0);
 }
 
 Loss WeighLoss(const etcd::Copy& member, const etcd::Copy& cluster, bool has_same_ids) {
@@ -74,27 +69,37 @@ Loss WeighLoss(const etcd::Copy& member, const etcd::Copy& cluster, bool has_sam
   }
   const bool lacks_database =
       !loss.gap.empty() && (!member.keys || member.keys->is_corrupt || !member.has_backend);
-  loss.gap_may_hide_loss = lacks_database && !has_same_ids;
+  etcd::OwnPart& own = loss.parting.first;
+  if (lacks_database && !has_same_ids) {
+    own.gap = Gap::kMayHideLoss;
+  } else if (own.writes.at_least == 0 || own.has_same_leader || loss.parting.only_differs) {
+    // A corrupt member may count its revisions differently, without being ahead of the cluster.
+    own.gap = Gap::kHarmless;
+  }
   return loss;
 }
 
 bool ExceedsConsent(const Loss& found, const Loss& stated, bool accepts_further_writes) {
-  const bool is_new = found.is_preferred() && !stated.is_preferred();
-  if (is_new && (!accepts_further_writes || !found.parting.second.matters())) return true;
+  const bool is_new = found.is_better_copy() && !stated.is_better_copy();
+  const bool has_cluster_nothing =
+      etcd::JudgeLoss(found.parting.Reversed()).certainty == etcd::Certainty::kNone;
+  if (is_new && (!accepts_further_writes || has_cluster_nothing)) return true;
   if (!found.needs_consent() || accepts_further_writes) return false;
-  if (found.gap_may_hide_loss && !stated.gap_may_hide_loss) return true;
+  if (!stated.needs_consent()) return true;
+  if (found.parting.first.gap == Gap::kMayHideLoss && stated.parting.first.gap != Gap::kMayHideLoss)
+    return true;
   return HasFurtherKeys(found, stated) || found.keys().newest > stated.keys().newest;
 }
 
 std::string DescribeLoss(const Loss& loss) {
-  if (loss.gap_may_hide_loss && !loss.keys().any()) {
+  if (loss.parting.first.gap == Gap::kMayHideLoss && !loss.keys().any()) {
     return "any writes that only this member has: " + loss.gap;
   }
   const etcd::OwnPart& member = loss.parting.first;
   std::string text = etcd::DescribeLoss(member, "the cluster");
   if (!member.may_be_restore) return text;
   return fmt::format("{} restore of this member{}", member.is_restore ? "the" : "what may be a",
-                     member.matters() || member.loses_deleted() ? ", and " + text : "");
+                     loss.verdict().certainty != etcd::Certainty::kNone ? ", and " + text : "");
 }
 
 std::string DescribeOtherChoice(const Loss& loss) {

@@ -6,32 +6,28 @@
 namespace rescue::rejoin {
 
 struct Loss {
-  etcd::Parting parting = {};  // The member is its first copy, and the cluster the second.
-  std::uint64_t compared = 0;  // keys; 0 too if equal hashes made that unnecessary
-  std::string gap = {};        // why some local writes were not compared; may be empty
-  bool gap_may_hide_loss = false;
+  etcd::Parting parting = {};    // The member is its first copy, and the cluster the second.
+  std::uint64_t compared = 0;    // keys; 0 too if equal hashes made that unnecessary
+  std::string gap = {};          // why some local writes were not compared; may be empty
   bool is_wal_compared = false;  // to make up for the gap (wal_loss.h)
   bool is_only_in_wal = false;   // The keys come from that comparison.
   bool is_corrupt = false;
-  bool is_beyond_repair = false;  // worked out only if the member is preferred
+  bool is_beyond_repair = false;  // worked out only if it may be the better copy
 
+  etcd::LossVerdict verdict() const { return etcd::JudgeLoss(parting); }
+  bool needs_consent() const { return etcd::NeedsConsent(verdict()); }
   // Empty if the keys were not compared.
   const etcd::KeyLoss& keys() const;
   // The keys that are missing, changed or revived, newest first.
   std::vector<std::string> lost_keys() const;
-  std::uint64_t lost_key_count() const;
   // Keys that are corrupt here, or that the cluster has probably deleted or replaced.
   std::uint64_t unproven() const;
 
   // The cluster has traces of a restore, and this member has not gone on without it.
   bool follows_restore() const;
-  bool is_preferred() const;
-  bool is_better_copy() const { return is_preferred() && !is_beyond_repair; }
-  bool needs_consent() const;
-  // Whether there are objects to name, although they need no consent.
-  bool has_note() const { return keys().missing.count > 0 && !needs_consent(); }
-  // Returns whether the member's data is of no further use.
-  bool is_proven_none() const;
+  bool is_better_copy() const;
+  // Whether the cluster has all of it, with its heartbeats and the objects that were deleted since.
+  bool is_redundant() const;
 };
 
 // `has_same_ids` (plan.h) proves nothing, but without it, data that cannot be read needs consent.

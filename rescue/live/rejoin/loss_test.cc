@@ -24,9 +24,9 @@ Loss LossAt(int on_member, int in_cluster) {
 
 TEST_CASE("AStaleMemberLosesNothing") {
   const Branch member = CommonPast().Put("beat").Put("leased", {}, 7);
-  CHECK(LossOf(member, Branch(member).Put("new")).is_proven_none());
+  CHECK(LossOf(member, Branch(member).Put("new")).is_redundant());
   const Loss compacted = LossOf(member, Branch(member).Put("beat").Delete("leased").Delete("old3"));
-  CHECK((!compacted.needs_consent() && !compacted.is_proven_none()));
+  CHECK((!compacted.needs_consent() && !compacted.is_redundant()));
 }
 
 TEST_CASE("AnObjectThatTheClusterMayHaveDeletedIsNamedAndNeedsNoConsent") {
@@ -38,15 +38,15 @@ TEST_CASE("AnObjectThatTheClusterMayHaveDeletedIsNamedAndNeedsNoConsent") {
       CommonPast().Bump(etcd::kRevisionUnit).Put("old0").Beat(60).Delete("old0");
   for (const Branch& cluster : {went_on, rescued, was_behind}) {
     const Loss loss = LossOf(member, cluster);
-    CHECK((!loss.needs_consent() && !loss.is_preferred() && !loss.is_proven_none()));
-    REQUIRE(loss.has_note());
+    CHECK((!loss.needs_consent() && !loss.is_better_copy() && !loss.is_redundant()));
+    REQUIRE(loss.verdict().maybe_deleted == 1);
     CHECK(loss.keys().missing.names.at(0).name == "job");
   }
 }
 
 TEST_CASE("TheRecordsOfOneTransactionAreEnoughOfACommonPastForThat") {
   const Branch member = Branch().Put("a").AndPut("b").AndPut("c").Put("job");
-  CHECK(LossOf(member, Branch(member).Delete("job")).has_note());
+  CHECK(LossOf(member, Branch(member).Delete("job")).verdict().maybe_deleted == 1);
 }
 
 TEST_CASE("SuchAnObjectNeedsConsentIfTheCopiesAreKnownToDiffer") {
@@ -69,11 +69,11 @@ TEST_CASE("AWrongValueDoesNotTurnADeletedObjectIntoALoss") {
   const Branch past = CommonPast().Put("job");
   etcd::Copy member = Branch(past).Corrupt("old3").OnDisk("member");
   const etcd::Copy cluster = Branch(past).Delete("job").Put("next-job").Serving("cluster");
-  CHECK(!WeighLoss(member, cluster, true).is_preferred());
+  CHECK(!WeighLoss(member, cluster, true).is_better_copy());
   const auto marked = std::make_shared<etcd::KeyIndex>(*member.keys);
   marked->Find(etcd::HashOfKey("old3"))->is_unlogged = true;
   member.keys = marked;
-  CHECK(WeighLoss(member, cluster, true).has_note());
+  CHECK(WeighLoss(member, cluster, true).verdict().maybe_deleted == 1);
 }
 
 TEST_CASE("TheLossNamesTheKeysOfBothSides") {
@@ -91,16 +91,18 @@ TEST_CASE("TheLossNamesTheKeysOfBothSides") {
 TEST_CASE("NeitherEqualIdsNorSomeEqualKeysProveASharedHistory") {
   Branch without_trace;
   for (int i = 0; i < 30; ++i) without_trace.Put("churn").Delete("churn");
-  CHECK(LossOf(CommonPast(), without_trace).lost_key_count() == 20);
+  CHECK(LossOf(CommonPast(), without_trace).verdict().lost_objects == 20);
   const Branch member = CommonPast().Put("last", "same");
-  CHECK(LossOf(member, Branch().PutMany("other", 20).Put("last", "same")).lost_key_count() == 20);
-  CHECK(LossOf(member, Branch().PutMany("old", 20).Put("last", "same")).lost_key_count() == 20);
+  CHECK(LossOf(member, Branch().PutMany("other", 20).Put("last", "same")).verdict().lost_objects ==
+        20);
+  CHECK(LossOf(member, Branch().PutMany("old", 20).Put("last", "same")).verdict().lost_objects ==
+        20);
 }
 
 TEST_CASE("ARevisionBumpIsNotCountedAsWritesOfEitherSide") {
   const Branch rescued = CommonPast().Bump(etcd::kRevisionUnit);
   const Loss loss = LossOf(CommonPast().PutMany("own", 30), Branch(rescued).PutMany("other", 3));
-  CHECK(loss.is_preferred());
+  CHECK(loss.is_better_copy());
   CHECK(loss.parting.second.writes == etcd::WriteCount{3, 3});
   CHECK(!LossOf(rescued, CommonPast().PutMany("other", 300)).needs_consent());
 }
@@ -128,7 +130,7 @@ TEST_CASE("WhatCannotBeReadIsNeverProven") {
   // These requests may all have failed.
   member.unapplied_writes = 40;
   const Loss same_ids = WeighLoss(member, CommonPast().Serving("cluster"), true);
-  CHECK((!same_ids.needs_consent() && !same_ids.is_proven_none()));
+  CHECK((!same_ids.needs_consent() && !same_ids.is_redundant()));
   CHECK(WeighLoss(member, CommonPast().Serving("cluster"), false).needs_consent());
 }
 
@@ -137,9 +139,9 @@ TEST_CASE("AnUnreadableRestoreNeedsConsentButDoesNotOutrankTheCluster") {
   loss.parting.first = {.writes = etcd::WriteCount::Unknown(), .may_be_restore = true};
   loss.parting.second.writes = {10, 10};
   loss.parting.second.total_writes = 6000;
-  CHECK((loss.needs_consent() && !loss.is_preferred()));
+  CHECK((loss.needs_consent() && !loss.is_better_copy()));
   loss.parting.first.keys.emplace();
-  CHECK(loss.is_preferred());
+  CHECK(loss.is_better_copy());
 }
 
 TEST_CASE("AConsentCoversOnlyTheStatedLoss") {

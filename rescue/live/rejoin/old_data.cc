@@ -12,6 +12,8 @@
 namespace rescue::rejoin {
 namespace {
 
+using Gap = etcd::OwnPart::Gap;
+
 // Shows a data directory as it was before a run began to move its files.
 class UnmovedView final : public FileView {
  public:
@@ -158,7 +160,7 @@ bool HasReadOwnWrites(const etcd::Findings& checked, const etcd::Copy& member, c
 }
 
 void TakeLossInWal(etcd::KeyLoss in_wal, Loss& loss) {
-  loss.gap_may_hide_loss = false;
+  loss.parting.first.gap = Gap::kHarmless;
   loss.is_wal_compared = true;
   if (in_wal.missing.count <= loss.keys().missing.count) return;
   loss.is_only_in_wal = true;
@@ -188,9 +190,11 @@ Result<Loss> CompareCopies(const OldData& data, const LocalMember& local, const 
   member.keys = etcd::ReadKeys(*data.files, *data.findings);
   if (member.keys) RETURN_IF_ERROR(live::AskKeys(client, endpoint, *member.keys, theirs));
   Loss loss = WeighLoss(member, theirs, has_same_ids);
-  const bool may_be_corrupt = loss.lost_key_count() > 0 && (has_same_ids || loss.parting.differs);
-  const auto checked =
-      may_be_corrupt || loss.gap_may_hide_loss ? RuleOutCorruption(data, member) : std::nullopt;
+  const bool may_be_corrupt =
+      loss.verdict().lost_objects > 0 && (has_same_ids || loss.parting.differs);
+  const auto checked = may_be_corrupt || loss.parting.first.gap == Gap::kMayHideLoss
+                           ? RuleOutCorruption(data, member)
+                           : std::nullopt;
   if (checked) {
     // A running etcd has gone on writing.
     if (!theirs.keys || checked->LastIndex() > data.findings->LastIndex()) {
@@ -200,12 +204,12 @@ Result<Loss> CompareCopies(const OldData& data, const LocalMember& local, const 
     if (!loss.parting.is_explained)
       etcd::MarkSupersededWrites(*data.files, *checked, theirs, member);
     loss = WeighLoss(member, theirs, has_same_ids);
-    if (loss.gap_may_hide_loss && HasReadOwnWrites(*checked, member, loss)) {
-      loss.gap_may_hide_loss = false;
+    if (loss.parting.first.gap == Gap::kMayHideLoss && HasReadOwnWrites(*checked, member, loss)) {
+      loss.parting.first.gap = Gap::kHarmless;
       return loss;
     }
   }
-  if (has_same_ids || loss.gap.empty() || loss.lost_key_count() > 0 || !data.findings->log ||
+  if (has_same_ids || loss.gap.empty() || loss.verdict().lost_objects > 0 || !data.findings->log ||
       local.is_alone) {
     return loss;
   }
@@ -215,17 +219,13 @@ Result<Loss> CompareCopies(const OldData& data, const LocalMember& local, const 
   return loss;
 }
 
-// A strategy that only lacks an option, such as the member's name, counts as a repair.
 bool IsBeyondRepair(const FileView& files) {
   const auto findings = etcd::Inspect(files);
   if (!findings) return false;
   etcd::PlanOptions options;
   options.token = "etcd-rescue";
   const auto advice = etcd::Advise(files, *findings, options);
-  return advice && !advice->recommended &&
-         std::ranges::none_of(advice->alternatives, [](const etcd::Alternative& way) {
-           return way.error && way.error->kind == ErrorKind::kUsage;
-         });
+  return advice && etcd::JudgeRepair(*advice).is_possible.is_no();
 }
 
 }  // namespace
@@ -309,7 +309,7 @@ Result<Loss> CompareWithCluster(const OldData& data, LocalMember local, const Cl
     return Fail(
         std::move(loss.error().Within("cannot compare this member's keys with the cluster")));
   }
-  loss->is_beyond_repair = loss->is_preferred() && IsBeyondRepair(*data.files);
+  loss->is_beyond_repair = loss->is_better_copy() && IsBeyondRepair(*data.files);
   return loss;
 }
 

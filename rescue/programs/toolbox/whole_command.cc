@@ -95,24 +95,6 @@ std::vector<Attempt> FollowAdvice(Attempt attempt, const Outcome& outcome) {
   return {};
 }
 
-// Returns the strategy that these options select, with the consent that they give.
-std::optional<etcd::PlanOptions> WayOf(std::span<const CommandOption> retry) {
-  using enum etcd::Strategy;
-  for (const etcd::Strategy strategy : {kForceNewCluster, kRestore, kRebuild}) {
-    if (!HasOption(retry, {"--strategy", std::string(etcd::Name(strategy))})) continue;
-    etcd::PlanOptions way;
-    way.strategy = strategy;
-    way.keep_ids = HasOption(retry, {"--keep-ids"});
-    way.accept_cut_tail = HasOption(retry, {"--accept-cut-tail"});
-    way.accept_loss = HasOption(retry, {"--accept-loss"});
-    for (const CommandOption& option : retry) {
-      if (option.name == "--accept") way.accepted.insert(option.value);
-    }
-    return way;
-  }
-  return std::nullopt;
-}
-
 // The header is only checked again. A disk with a refused header is never unlocked without consent.
 void AcceptHeader(const std::string& code, Attempt& attempt) {
   session::DiskRequest& disk = *attempt.request.disk;
@@ -149,9 +131,7 @@ std::vector<Attempt> Resolve(Attempt attempt, const Outcome& outcome, const Erro
     attempt.Set("--remove-disposable", change.options.remove_disposable);
   } else if (code.starts_with("snapshot-hash-")) {
     attempt.Set("--accept-hash-mismatch", change.source.content().accept_hash_mismatch);
-  } else if (code == "rehearsal-failed") {
-    if (const auto way = WayOf(error.retry)) attempt.Follow(*way);
-  } else if (outcome.advice && !outcome.plan) {
+  } else if (outcome.advice && (!outcome.plan || code == etcd::kRehearsalFailed)) {
     return FollowAdvice(std::move(attempt), outcome);
   } else if (etcd::CheckAcceptable(code)) {
     attempt.Accept(code);

@@ -45,7 +45,7 @@ TEST_CASE("ARescueAddsNoWriteWhateverItsBumpAndShowsWhereItForked") {
     const etcd::Copy after = DescribeDirectory(survivor.data(), with_records);
     CHECK(after.bumps == bumps);
     const etcd::Comparison pair = etcd::Compare({before, after});
-    CHECK((pair.Lost(0, 1).none() && pair.Lost(1, 0).none()));
+    CHECK((pair.Lost(0, 1).is_contained() && pair.Lost(1, 0).is_contained()));
     CHECK(pair.standings[0].writes == pair.standings[1].writes);
     CHECK(pair.standings[0].history != pair.standings[1].history);
   }

@@ -70,7 +70,7 @@ void FollowClusterPlan(const std::vector<Examined>& all, const Positions& ranked
   const auto best = std::ranges::find_if(ranked, [&](std::size_t position) {
     return compat::Contains(assessment.majority, assessment.cluster[position]);
   });
-  assessment.lost = etcd::DescribeLosses(assessment.comparison, *best);
+  assessment.lost = etcd::CostOfKeeping(assessment.comparison, *best).lost;
   for (std::size_t i = 0; i < assessment.cluster.size(); ++i) {
     if (compat::Contains(ranked, i)) continue;
     assessment.diverged.push_back(assessment.comparison.survivors[i].label);
@@ -194,8 +194,8 @@ std::vector<std::string> LossesOnOtherDisks(const std::vector<Examined>& all,
   for (const std::size_t i : assessment.cluster) {
     if (i != assessment.chosen) others.push_back(all[i].data);
   }
-  return restored ? session::KeepBackup(*restored, std::move(others)).lines
-                  : session::KeepCopy(all[assessment.chosen].data, std::move(others)).lines;
+  return restored ? session::KeepBackup(*restored, std::move(others)).cost.lost
+                  : session::KeepCopy(all[assessment.chosen].data, std::move(others)).cost.lost;
 }
 
 }  // namespace rescue::guide

@@ -108,9 +108,10 @@ void AddHashes(std::vector<Examined>& all, const RequestFor& request_for,
 
 // A refusal that the operator can lift, such as an interrupted rescue, does not devalue the data.
 bool IsBeyondRepair(const Examined& examined) {
-  if (examined.proposal || examined.status) return false;
-  const ErrorKind kind = examined.status.error().kind;
-  return kind == ErrorKind::kDataDamaged || kind == ErrorKind::kUsage;
+  const auto& advice = examined.look.advice;
+  return !examined.proposal && !examined.status &&
+         examined.status.error().kind == ErrorKind::kDataDamaged &&
+         !(advice && etcd::JudgeRepair(*advice).is_possible.is_unknown());
 }
 
 }  // namespace

@@ -24,8 +24,8 @@ std::string_view AgeAmongCopies(const Situation& situation, const Place& place) 
   for (const disk::FoundDisk* const copy : CopiesOf(situation, place)) {
     const auto other = find(copy->path);
     if (own == assessment.cluster.end() || other == assessment.cluster.end()) return {};
-    const bool is_ahead = !WritesOnlyOn(assessment, *own, *other).none();
-    const bool is_behind = !WritesOnlyOn(assessment, *other, *own).none();
+    const bool is_ahead = !WritesOnlyOn(assessment, *own, *other).is_contained();
+    const bool is_behind = !WritesOnlyOn(assessment, *other, *own).is_contained();
     is_newest = is_newest && is_ahead && !is_behind;
     is_oldest = is_oldest && is_behind && !is_ahead;
   }
@@ -97,7 +97,7 @@ std::vector<RefusedWay> ListRefusedWays(const Situation& situation) {
   std::vector<RefusedWay> refused = situation.chosen().refused;
   for (const std::size_t i : assessment.cluster) {
     if (i == assessment.chosen || !situation.chosen().has_data() ||
-        WritesOnlyOn(assessment, i, assessment.chosen).none())
+        WritesOnlyOn(assessment, i, assessment.chosen).is_contained())
       continue;
     for (const RefusedWay& way : situation.examined[i].refused) {
       if (!compat::Contains(refused, way.source, &RefusedWay::source)) refused.push_back(way);

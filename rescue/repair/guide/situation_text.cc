@@ -37,10 +37,10 @@ std::string DescribeState(const Situation& situation, std::size_t position) {
   if (position == assessment.chosen || !is_comparable) return state;
   const etcd::OwnPart& ahead = WritesOnlyOn(assessment, position, assessment.chosen);
   const etcd::OwnPart& behind = WritesOnlyOn(assessment, assessment.chosen, position);
-  if (ahead.none() && behind.none()) return state;
-  if (!ahead.none() && !behind.none()) return fmt::format("{}, diverged", state);
-  const etcd::WriteCount& lead = ahead.none() ? behind.writes : ahead.writes;
-  const char* const direction = ahead.none() ? "behind" : "ahead";
+  if (ahead.is_contained() && behind.is_contained()) return state;
+  if (!ahead.is_contained() && !behind.is_contained()) return fmt::format("{}, diverged", state);
+  const etcd::WriteCount& lead = ahead.is_contained() ? behind.writes : ahead.writes;
+  const char* const direction = ahead.is_contained() ? "behind" : "ahead";
   return lead.at_most ? fmt::format("{}, {} {}", state, Describe(lead), direction)
                       : fmt::format("{}, may be {}", state, direction);
 }

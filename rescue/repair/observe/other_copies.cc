@@ -122,7 +122,7 @@ class CopyReader {
     etcd::Copy copy = etcd::DescribeCopy(data, *quick, label);
     const bool is_own_intact = !seen_.data.corruption.any() && own_.damage.empty();
     // A restore is compared with every copy, whatever the member has.
-    const bool is_contained = is_own_intact && etcd::FindParting(own_, copy).second.none();
+    const bool is_contained = is_own_intact && etcd::FindParting(own_, copy).second.is_contained();
     if (is_contained && !observation_.options.is_for_restore) return copy;
     observation_.ReadKeys();
     if (serves_ || is_contained) {

@@ -45,18 +45,11 @@ causes::Repair AssessRepair(const datadir::Target& target, const etcd::Findings&
     if (!made) return {};
     advice = &*made;
   }
-  if (!advice->recommended) {
-    // apply itself asks for what it lacks, such as the member's name.
-    const bool lacks_input =
-        std::ranges::any_of(advice->alternatives, [](const etcd::Alternative& way) {
-          return way.error && way.error->kind == ErrorKind::kUsage;
-        });
-    summary.is_beyond_repair = !lacks_input;
-    return {.is_possible = lacks_input ? Fact::Unknown() : Fact::No()};
-  }
-  const etcd::Alternative& way = advice->alternatives[*advice->recommended];
+  const etcd::RepairVerdict verdict = etcd::JudgeRepair(*advice);
+  summary.is_beyond_repair = verdict.is_possible.is_no();
+  if (verdict.way == nullptr) return {.is_possible = verdict.is_possible};
+  const etcd::Alternative& way = *verdict.way;
   const etcd::PlanOptions& options = way.options;
-  summary.is_beyond_repair = false;
   summary.repair_loss = CountGaps(findings, way.facts->loss);
   causes::Repair repair{.is_possible = Fact::Yes()};
   if (!way.facts->loss.none()) repair.loss = etcd::Describe(way.facts->loss);

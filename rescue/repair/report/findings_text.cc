@@ -269,13 +269,10 @@ TextLines Brief(const etcd::Comparison& comparison, bool lists_keys) {
   List(lines, "because", comparison.reasons);
   List(lines, "DIVERGENCE", comparison.divergence);
   List(lines, "warning", comparison.warnings);
-  for (std::size_t i = 0; comparison.recommended && i < comparison.survivors.size(); ++i) {
-    const etcd::OwnPart& part = comparison.Lost(*comparison.recommended, i);
-    if (!part.has_only_maybe_deleted()) continue;
-    Row(lines, "note", "{}. `etcd-rescue deleted --from` can fetch them",
-        etcd::DescribeMaybeDeleted(part, comparison.survivors[i].label,
-                                   comparison.survivors[*comparison.recommended].label));
-  }
+  const etcd::Cost cost = comparison.recommended
+                              ? etcd::CostOfKeeping(comparison, *comparison.recommended)
+                              : etcd::Cost();
+  List(lines, "note", cost.notes);
   std::vector<etcd::Choice> choices = etcd::ListChoices(comparison);
   if (!lists_keys) OfferListsOfKeys(comparison, choices);
   std::vector<std::string> texts;

@@ -111,25 +111,27 @@ std::vector<GivenUp> FindLosses(const AttachedCopies& copies,
     }
     GivenUp given_up =
         backup ? KeepBackup(*backup, std::move(others)) : KeepCopy(own.data, std::move(others));
-    if (!given_up.lines.empty()) losses.push_back(std::move(given_up));
+    if (!given_up.cost.lost.empty() || !given_up.cost.notes.empty())
+      losses.push_back(std::move(given_up));
   }
   return losses;
 }
 
 Status RefuseLosses(const std::vector<GivenUp>& losses) {
-  if (losses.empty()) return {};
   std::vector<std::string> sentences;
   bool has_unreadable = false;
-  for (const auto& [comparison, lines] : losses) {
+  for (const auto& [comparison, cost] : losses) {
+    if (cost.lost.empty()) continue;
     std::vector<std::string> sizes = {DescribeSize(comparison, 0)};
     for (std::size_t i = 1; i < comparison.survivors.size(); ++i) {
-      if (comparison.Lost(0, i).none()) continue;
+      if (!etcd::NeedsConsent(comparison.Verdict(0, i))) continue;
       sizes.push_back(DescribeSize(comparison, i));
       has_unreadable = has_unreadable || !comparison.survivors[i].unreadable.empty();
     }
-    sentences.push_back(fmt::format("refusing to lose {}; {}", fmt::join(lines, ", and "),
+    sentences.push_back(fmt::format("refusing to lose {}; {}", fmt::join(cost.lost, ", and "),
                                     fmt::join(sizes, ", and ")));
   }
+  if (sentences.empty()) return {};
   Error error(
       ErrorKind::kRefused, "better-copy", fmt::format("{}", fmt::join(sentences, "; ")),
       has_unreadable
@@ -142,9 +144,13 @@ Status RefuseLosses(const std::vector<GivenUp>& losses) {
 
 void StateLosses(const std::vector<GivenUp>& losses, etcd::Plan& plan) {
   for (const GivenUp& given_up : losses) {
+    const auto& [lost, notes] = given_up.cost;
+    for (const std::string& note : notes) {
+      if (!compat::Contains(plan.notes, Prose(note))) plan.AddNote(note);
+    }
     std::vector<std::string>& lines = plan.facts.on_other_disks;
-    if (compat::Contains(lines, given_up.lines.front())) continue;
-    lines.insert(lines.begin(), given_up.lines.begin(), given_up.lines.end());
+    if (lost.empty() || compat::Contains(lines, lost.front())) continue;
+    lines.insert(lines.begin(), lost.begin(), lost.end());
     etcd::Loss& loss = plan.facts.loss;
     const auto most = CountMostWrites(given_up.comparison);
     if (most && loss.none()) {

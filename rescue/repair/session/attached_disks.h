@@ -19,7 +19,7 @@ struct AttachedCopies {
 std::vector<GivenUp> FindLosses(const AttachedCopies& copies,
                                 const std::optional<backup::Moment>& backup = {});
 
-// Error: kRefused "better-copy", unless `losses` is empty. Pure.
+// Error: kRefused "better-copy", if one of them needs consent. Pure.
 Status RefuseLosses(const std::vector<GivenUp>& losses);
 
 // Adds the losses to the plan, unless it already states them. Pure.

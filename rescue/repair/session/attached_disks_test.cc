@@ -47,7 +47,7 @@ TEST_CASE("TheOlderDiskIsRefusedWithBothNumbers") {
   etcd::Plan plan = etcd::LosslessPlan();
   StateLosses(losses, plan);
   StateLosses(losses, plan);
-  CHECK(std::ranges::equal(etcd::DescribeFacts(plan.facts).lost, losses.front().lines, {},
+  CHECK(std::ranges::equal(etcd::DescribeFacts(plan.facts).lost, losses.front().cost.lost, {},
                            &Prose::text));
   CHECK(plan.facts.loss.has_upper_bound());
   CHECK(plan.facts.loss.writes == 80);

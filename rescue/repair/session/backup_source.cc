@@ -146,7 +146,7 @@ std::string DescribeMove(const datadir::Target& target, const datadir::SetAside&
   if (old == nullptr || !findings) return aside + ", which may be newer";
   const etcd::OwnPart lost =
       etcd::FindParting(describe(*target.data, *old), describe(**data, *findings)).first;
-  if (lost.none() && !lost.loses_deleted()) return aside;
+  if (lost.is_contained() && !lost.counts_deleted()) return aside;
   return fmt::format("{}, which loses {}", aside, etcd::DescribeLoss(lost, "the copy"));
 }
 

@@ -228,7 +228,14 @@ Result<std::string> FromItself::Plan(const Context& context, Place& place, Plann
 Result<std::string> FromItself::RehearsePlan(const datadir::Target& target,
                                              const etcd::Findings& findings, etcd::Plan plan,
                                              Rehearsed& result) {
-  ASSIGN_OR_RETURN(rehearsed_, etcd::Rehearse(*target.data, findings, std::move(plan)));
+  auto rehearsed = etcd::Rehearse(*target.data, findings, std::move(plan));
+  if (!rehearsed && rehearsed.error().code == etcd::kRehearsalFailed) {
+    etcd::PlanOptions base;
+    base.token = "etcd-rescue";  // only to see whether new IDs are a way
+    ASSIGN_OR_RETURN(result.advice, etcd::Advise(*target.data, findings, base, /*all=*/true));
+    return Fail(WithAdvice(result.advice, std::move(rehearsed).error()));
+  }
+  ASSIGN_OR_RETURN(rehearsed_, std::move(rehearsed));
   result.plan = rehearsed_->plan();
   const auto& verdict = result.verdict.emplace(rehearsed_->verdict());
   return fmt::format("{} would start as a single-member cluster with member ID {}",

@@ -59,7 +59,7 @@ GivenUp KeepCopy(etcd::Copy kept, std::vector<etcd::Copy> others) {
   others.insert(others.begin(), std::move(kept));
   GivenUp given_up;
   given_up.comparison = etcd::Compare(std::move(others));
-  given_up.lines = etcd::DescribeLosses(given_up.comparison, 0);
+  given_up.cost = etcd::CostOfKeeping(given_up.comparison, 0);
   return given_up;
 }
 
@@ -68,13 +68,13 @@ GivenUp KeepBackup(const backup::Moment& backup, std::vector<etcd::Copy> others)
   // A disk that was restored from the same backup is not given up.
   std::erase_if(others, [&](const etcd::Copy& other) {
     return kept.keys && other.origin == etcd::LogOrigin::kRestore &&
-           etcd::FindParting(kept, other).second.none();
+           etcd::FindParting(kept, other).second.is_contained();
   });
   GivenUp given_up = KeepCopy(std::move(kept), std::move(others));
   if (given_up.comparison.survivors.front().revision != 0) return given_up;
-  given_up.lines.clear();
+  given_up.cost = {};
   for (const etcd::Copy& other : std::span(given_up.comparison.survivors).subspan(1)) {
-    given_up.lines.push_back(
+    given_up.cost.lost.push_back(
         fmt::format("any writes of {} that are newer than the backup", other.label));
   }
   return given_up;

@@ -29,8 +29,8 @@ bool MayBeOneCluster(const MemberCopy& a, const MemberCopy& b);
 
 // What is given up by keeping one copy.
 struct GivenUp {
-  etcd::Comparison comparison;     // its first copy is the one that is kept
-  std::vector<std::string> lines;  // as etcd::DescribeLosses; empty if nothing is lost
+  etcd::Comparison comparison;  // its first copy is the one that is kept
+  etcd::Cost cost;
 };
 GivenUp KeepCopy(etcd::Copy kept, std::vector<etcd::Copy> others);
 GivenUp KeepBackup(const backup::Moment& backup, std::vector<etcd::Copy> others);
