@@ -89,7 +89,6 @@ Cause WithInquiry(const Situation& s, Cause cause, std::string question) {
 }
 
 Cause WithApply(const Situation& s, Cause cause) {
-  const Repair& repair = s.data.repair;
   const OtherCopy* const base = FindBetterBase(s);
   const bool restores = base != nullptr || !MayBeRepaired(s);
   const auto permit =
@@ -106,7 +105,6 @@ Cause WithApply(const Situation& s, Cause cause) {
   cause.cure = Cure::kApply;
   cause.question = permit->question;
   cause.steps = ApplySteps(s);
-  cause.apply_options = repair.options;
   const Members lost = WithDisks(s.unreachable);
   if (lost.empty()) return cause;
   if (cause.note.empty()) {

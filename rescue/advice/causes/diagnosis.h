@@ -33,8 +33,7 @@ struct Cause {
   // Otherwise they find the answer, and `if_yes` is the cure in case it is yes.
   std::string question = {};
   Steps if_yes = {};
-  Steps steps = {};                               // the `next` line
-  std::vector<CommandOption> apply_options = {};  // with Cure::kApply
+  Steps steps = {};  // the `next` line
 
   bool is_upgrade_risk() const { return severity == Severity::kUpgradeRisk; }
   bool Does(Action action) const { return compat::Contains(steps, action, &Step::action); }

@@ -154,9 +154,7 @@ Step HowToStart(const datadir::Target& target) {
       host.supervisor() == node::Supervisor::kWorker) {
     return {"kubelet starts etcd within 5 minutes; deleting etcd's pod skips the back-off"};
   }
-  if (start.empty()) {
-    return {"start etcd with its usual flags, unless a supervisor restarts it"};
-  }
+  if (start.empty()) return {"start etcd with its usual flags, unless a supervisor restarts it"};
   return with_command("start etcd, unless a supervisor restarts it");
 }
 

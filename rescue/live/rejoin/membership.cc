@@ -1,6 +1,7 @@
 #include "rescue/live/rejoin/membership.h"
 
 #include "rescue/advice/procedures/steps.h"
+#include "rescue/common/base/step_list.h"
 
 namespace rescue::rejoin {
 namespace {
@@ -23,9 +24,7 @@ Result<bool> AskAgain(const Status& sent) {
 }  // namespace
 
 std::unexpected<Error> NotYet(std::string reason, Steps steps) {
-  Error error(ErrorKind::kOther, "not-yet", std::move(reason));
-  error.steps = std::move(steps);
-  return Fail(std::move(error));
+  return WithSteps(Fail(ErrorKind::kOther, "not-yet", std::move(reason)), std::move(steps));
 }
 
 Status Membership::Repeat(const Attempt& attempt, bool with_survey) {

@@ -12,8 +12,6 @@ constexpr std::chrono::seconds kBetweenRepeats{60};
 
 }  // namespace
 
-void Waiter::Restart() { began_ = Clock::now(); }
-
 Status Waiter::Wait(const std::string& reason, std::optional<std::chrono::seconds> limit) {
   const auto now = Clock::now();
   const std::chrono::seconds timeout = std::min(timeout_, limit.value_or(timeout_));

@@ -13,7 +13,7 @@ class Waiter {
 
   void Say(const std::string& line) const { progress_(line); }
   // Begins a new step, or notes that the current one has advanced.
-  void Restart();
+  void Restart() { began_ = Clock::now(); }
   // Sleeps briefly. Error "rejoin-timeout" (kOther) once the time since Restart is over; a `limit`
   // shortens that time.
   Status Wait(const std::string& reason, std::optional<std::chrono::seconds> limit = {});
