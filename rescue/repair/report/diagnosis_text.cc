@@ -22,14 +22,7 @@ void SayCoverage(const causes::Diagnosis& diagnosis, std::vector<AnswerLine>& li
   if (!diagnosis.unchecked.empty()) {
     text += fmt::format("; not available: {}", fmt::join(diagnosis.unchecked, ", "));
   }
-
   lines.push_back({"checked", std::move(text)});
-}
-
-// These say that nothing was found, which means little without the scope of the search.
-bool NeedsCoverage(const causes::Diagnosis& diagnosis) {
-  constexpr std::string_view kCodes[] = {"healthy", "stopped", "unknown", "undetermined"};
-  return compat::Contains(kCodes, diagnosis.first().code);
 }
 
 }  // namespace
@@ -63,7 +56,15 @@ std::vector<AnswerLine> Answer(const causes::Diagnosis& diagnosis, const std::st
       SaySteps("fix", cause.steps, lines);
     }
   }
-  if (everything || NeedsCoverage(diagnosis)) SayCoverage(diagnosis, lines);
+  // That nothing was found means little without the scope of the search, or at least its gaps.
+  const std::string_view code = diagnosis.first().code;
+  const std::string& values = diagnosis.confirmed_values;
+  if (everything || code == "stopped" || code == "unknown" || code == "undetermined" ||
+      (code == "healthy" && !diagnosis.unchecked.empty())) {
+    SayCoverage(diagnosis, lines);
+  } else if (code == "healthy" && !values.empty() && values != "the WAL confirms all values") {
+    lines.push_back({"checked", values});
+  }
   for (const causes::Cause& cause : diagnosis.causes) {
     // In an outage, it would only distract.
     if (everything || !diagnosis.serves || !cause.is_upgrade_risk()) continue;
@@ -74,11 +75,8 @@ std::vector<AnswerLine> Answer(const causes::Diagnosis& diagnosis, const std::st
   if (everything) return lines;
 
   for (const std::string_view label : {"checked", "cluster"}) {
-    while (lines.size() > kMaxDiagnosisLines) {
-      const auto last = std::ranges::find(lines.rbegin(), lines.rend(), label, &AnswerLine::label);
-      if (last == lines.rend()) break;
-      lines.erase(std::prev(last.base()));
-    }
+    const auto line = std::ranges::find(lines, label, &AnswerLine::label);
+    if (lines.size() > kMaxDiagnosisLines && line != lines.end()) lines.erase(line);
   }
   // Further causes are never dropped, so they do not count.
   const auto further =

@@ -378,9 +378,7 @@ commands:
     prints: |
       etcd on m3 is healthy.
       cluster   m3 is the only member
-      checked   database structure, WAL, alarms, free space, configuration,
-                certificates, other members, reads, etcd's log; the WAL confirms only
-                the values of 46 recent revisions
+      checked   the WAL confirms only the values of 46 recent revisions
       next      since the rescue, the cluster has only 1 of 3 members; add the rest:
                 etcd-rescue next /var/lib/etcd
   - diagnose: m2/2
@@ -540,9 +538,7 @@ commands:
     prints: |
       etcd on m3 is healthy.
       cluster   m3 is the only member
-      checked   database structure, WAL, alarms, free space, configuration,
-                certificates, other members, reads, etcd's log; the WAL confirms only
-                the values of 46 recent revisions
+      checked   the WAL confirms only the values of 46 recent revisions
       next      since the rescue, the cluster has only 1 of 3 members; add the rest:
                 etcd-rescue next /var/lib/etcd
   - diagnose: m2/3
@@ -644,7 +640,5 @@ commands:
     prints: |
       etcd on m2 is healthy.
       cluster   m1 and m3 are running and have a leader
-      checked   database structure, WAL, alarms, free space, configuration,
-                certificates, other members, reads, hashes, etcd's log; the WAL
-                confirms only the values of 1 recent revision
+      checked   the WAL confirms only the values of 1 recent revision
       next      nothing to do

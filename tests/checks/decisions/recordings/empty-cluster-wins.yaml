@@ -216,9 +216,6 @@ commands:
     prints: |
       etcd on m1 is healthy.
       cluster   m1 is the only member
-      checked   database structure, WAL, alarms, free space, configuration,
-                certificates, other members, reads, etcd's log; the WAL confirms all
-                values
       next      nothing to do
   - diagnose: m2
     like: m3
@@ -407,9 +404,7 @@ commands:
     prints: |
       etcd on m2 is healthy.
       cluster   m3 is running and has a leader
-      checked   database structure, WAL, alarms, free space, configuration,
-                certificates, other members, reads, hashes, etcd's log; the WAL
-                confirms only the values of 1 recent revision
+      checked   the WAL confirms only the values of 1 recent revision
       next      nothing to do
   - diagnose: m3/4
     like: m2/3
@@ -467,9 +462,7 @@ commands:
     prints: |
       etcd on m3 is healthy.
       cluster   m2 is running and has a leader
-      checked   database structure, WAL, alarms, free space, configuration,
-                certificates, other members, reads, hashes, etcd's log; the WAL
-                confirms only the values of 47 recent revisions
+      checked   the WAL confirms only the values of 47 recent revisions
       next      nothing to do
   - diagnose: m1/3
     like: m1

@@ -190,9 +190,7 @@ commands:
     prints: |
       etcd on m2 is healthy.
       cluster   m1 is running and has a leader
-      checked   database structure, WAL, alarms, free space, configuration,
-                certificates, other members, reads, hashes, etcd's log; the WAL
-                confirms only the values of 32 recent revisions
+      checked   the WAL confirms only the values of 32 recent revisions
       note      an earlier rejoin has left its marker file, which can be removed:
                 rm /var/lib/etcd/before-rejoin-1/unfinished
       next      nothing to do

@@ -79,8 +79,6 @@ commands:
     prints: |
       etcd on m1 is healthy.
       cluster   m1 is the only member
-      checked   database structure, WAL, alarms, free space, configuration,
-                certificates, reads, etcd's log
       note      An upgrade of m1 to etcd 3.6 would fail: removed members would come
                 back. `etcd-rescue check` shows the fix.
       next      nothing to do
@@ -106,8 +104,6 @@ commands:
     prints: |
       etcd on m1 is healthy.
       cluster   m1 is the only member
-      checked   database structure, WAL, alarms, free space, configuration,
-                certificates, reads, etcd's log
       next      nothing to do
   - diagnose: m1/3
     like: m1/2
@@ -134,8 +130,6 @@ commands:
     prints: |
       etcd on m1 is healthy.
       cluster   m1 is the only member
-      checked   database structure, WAL, alarms, free space, configuration,
-                certificates, reads, etcd's log
       note      etcd on m1 lists members that were removed before its upgrade.
                 `etcd-rescue check` shows the fix.
       next      nothing to do

@@ -168,8 +168,6 @@ commands:
     prints: |
       etcd on m1 is healthy.
       cluster   m1 is the only member
-      checked   database structure, WAL, alarms, free space, configuration,
-                certificates, reads, etcd's log
       next      nothing to do
   - diagnose: m1/6
     like: m1/5

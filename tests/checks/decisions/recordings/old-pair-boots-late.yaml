@@ -483,7 +483,5 @@ commands:
     prints: |
       etcd on m2 is healthy.
       cluster   m1 and m3 are running and have a leader
-      checked   database structure, WAL, alarms, free space, configuration,
-                certificates, other members, reads, hashes, etcd's log; the WAL
-                confirms only the values of 1 recent revision
+      checked   the WAL confirms only the values of 1 recent revision
       next      nothing to do

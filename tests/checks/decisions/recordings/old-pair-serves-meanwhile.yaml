@@ -224,8 +224,6 @@ commands:
     prints: |
       etcd on m3 is healthy.
       cluster   m3 is the only member
-      checked   database structure, WAL, alarms, free space, configuration,
-                certificates, other members, reads, etcd's log
       next      nothing to do
   - diagnose: m1
     like: m2

@@ -278,7 +278,5 @@ commands:
     prints: |
       etcd on m2 is healthy.
       cluster   m1 and m3 are running and have a leader
-      checked   database structure, WAL, alarms, free space, configuration,
-                certificates, other members, reads, hashes, etcd's log; the WAL
-                confirms only the values of 3 recent revisions
+      checked   the WAL confirms only the values of 3 recent revisions
       next      nothing to do

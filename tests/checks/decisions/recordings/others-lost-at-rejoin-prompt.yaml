@@ -228,6 +228,4 @@ commands:
     prints: |
       etcd on m3 is healthy.
       cluster   m1 and m2 are running and have a leader
-      checked   database structure, WAL, alarms, free space, configuration,
-                certificates, other members, reads, hashes, etcd's log
       next      nothing to do

@@ -111,8 +111,6 @@ commands:
     prints: |
       etcd on m1 is healthy.
       cluster   m2 and m3 are running and have a leader
-      checked   database structure, WAL, alarms, free space, configuration,
-                certificates, other members, reads, hashes, etcd's log
       note      An upgrade of m1 to etcd 3.6 would fail: promoted members are still
                 recorded as learners. `etcd-rescue check` shows the fix.
       next      nothing to do
@@ -170,6 +168,4 @@ commands:
     prints: |
       etcd on m1 is healthy.
       cluster   m2 and m3 are running and have a leader
-      checked   database structure, WAL, alarms, free space, configuration,
-                certificates, other members, reads, hashes, etcd's log
       next      nothing to do

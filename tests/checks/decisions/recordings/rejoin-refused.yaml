@@ -298,6 +298,4 @@ commands:
     prints: |
       etcd on m1 is healthy.
       cluster   m2 and m3 are running and have a leader
-      checked   database structure, WAL, alarms, free space, configuration,
-                certificates, other members, reads, hashes, etcd's log
       next      nothing to do

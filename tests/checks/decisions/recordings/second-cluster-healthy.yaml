@@ -429,7 +429,4 @@ commands:
     prints: |
       etcd on m1 is healthy.
       cluster   m2 and m3 are running and have a leader
-      checked   database structure, WAL, alarms, free space, configuration,
-                certificates, other members, reads, hashes, etcd's log; the WAL
-                confirms all values
       next      nothing to do

@@ -74,8 +74,6 @@ commands:
     prints: |
       etcd on m1 is healthy.
       cluster   m1 is the only member
-      checked   database structure, WAL, alarms, free space, configuration,
-                certificates, reads, etcd's log
       note      An upgrade of m1 to etcd 3.6 would fail: it has v2 API keys.
                 `etcd-rescue check` shows the fix.
       next      nothing to do
