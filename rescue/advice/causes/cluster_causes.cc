@@ -162,7 +162,7 @@ Detected MemberDown(const Situation& s) {
                               Plural(s.voters, "# voting member", "# voting members"),
                               Plural(left, "is", "are"), s.voters / 2 + 1),
       .steps = DiagnoseOn(first.member)};
-  if (first.reach <= Reach::kDown && first.member.id != 0) {
+  if (first.reach < Reach::kDown && first.member.id != 0) {
     cause.note = RemovalOf(s, first.member,
                            fmt::format("if {} is lost for good, remove it", NameOf(first.member)));
   }

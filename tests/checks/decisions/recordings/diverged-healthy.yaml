@@ -238,8 +238,6 @@ commands:
       etcd on m1 works, but its cluster has lost redundancy: m3 is down.
       evidence  2 of 3 voting members are available, and quorum requires 2
       cluster   m2 is running and has a leader; m3: connection refused
-      note      if m3 is lost for good, remove it:
-                etcdctl member remove 69613aab7e17b22b
       next      on m3: etcd-rescue diagnose
   - diagnose: m2
     like: m1
@@ -284,8 +282,6 @@ commands:
       etcd on m2 works, but its cluster has lost redundancy: m3 is down.
       evidence  2 of 3 voting members are available, and quorum requires 2
       cluster   m1 is running and has a leader; m3: connection refused
-      note      if m3 is lost for good, remove it:
-                etcdctl member remove 69613aab7e17b22b
       next      on m3: etcd-rescue diagnose
   - diagnose: m3/2
     like: m3

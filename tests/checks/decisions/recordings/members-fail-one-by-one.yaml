@@ -154,8 +154,6 @@ commands:
       evidence  2 of 3 voting members are available, and quorum requires 2 (etcd logs
                 "lost TCP streaming connection with remote peer")
       cluster   m2 is running and has a leader; m3: connection refused
-      note      if m3 is lost for good, remove it:
-                etcdctl member remove cc4a03f30001902d
       next      on m3: etcd-rescue diagnose
   - diagnose: m1/3
     like: m1

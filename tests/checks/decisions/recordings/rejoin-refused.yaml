@@ -197,8 +197,6 @@ commands:
       evidence  2 of 3 voting members are available, and quorum requires 2 (etcd logs
                 "lost TCP streaming connection with remote peer")
       cluster   m1 is running and has a leader; m2: connection refused
-      note      if m2 is lost for good, remove it:
-                etcdctl member remove 79c4fb063b06262a
       next      on m2: etcd-rescue diagnose
   - diagnose: m2/2
     like: m2
