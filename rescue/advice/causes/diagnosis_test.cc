@@ -400,6 +400,32 @@ TEST_CASE("AnExpiredServerCertificateDoesNotHideLostQuorum") {
   CHECK(Diagnose(seen).first().code == "certificate-expired");
 }
 
+TEST_CASE("ExpiredCertificatesHaveNoOverrideWhileOtherMembersRun") {
+  const auto refusal = [](Reach others) {
+    Observations seen = Stopped({others, others});
+    seen.certificates = {{CertificateProblem::Kind::kExpired, true, "peer.crt has expired"}};
+    return MayApply(seen, {}).error();
+  };
+  CHECK(refusal(Reach::kAlive).message == "etcd is running on m2 and m3, but peer.crt has expired");
+  CHECK(refusal(Reach::kAlive).retry.empty());
+  CHECK(refusal(Reach::kUnreachable).message.starts_with("peer.crt has expired, so "));
+  CHECK_FALSE(refusal(Reach::kUnreachable).retry.empty());
+}
+
+TEST_CASE("ARefusalDoesNotNameTheStage") {
+  CHECK(MayApply(Stopped({Reach::kNoLeader, Reach::kDown}), {}).error().message ==
+        "m2 is running and may have newer data");
+}
+
+TEST_CASE("RemovalIsOfferedOnlyForAMemberWhoseMachineDoesNotRespond") {
+  const auto cause = [](Reach third) {
+    return Diagnose(Running(Reach::kHasLeader, {Reach::kHasLeader, third})).first();
+  };
+  CHECK(cause(Reach::kDown).Does(Action::kDiagnose));
+  CHECK(cause(Reach::kDown).note.empty());
+  CHECK(TextOf(cause(Reach::kUnreachable).note).ends_with("member remove a3"));
+}
+
 TEST_CASE("AMessageIsACauseOnlyIfEtcdExitedOverIt") {
   Observations seen = Stopped({});
   seen.log.lines = {"open /data/member/x: read-only file system"};

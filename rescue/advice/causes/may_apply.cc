@@ -19,13 +19,14 @@ Status CheckPeerCertificates(const Situation& s, const ApplyIntent& intent) {
       intent.accepted.contains(kCertificatesEnded)) {
     return {};
   }
-  return WithSteps(
-      Overridable(
-          Fail(ErrorKind::kRefused, kCertificatesEnded,
-               fmt::format("plan: {}, so running members cannot reach each other", expired->text),
-               Offer("{}[. If the other members really are lost, add <--accept> {}]",
-                     InOneLine(s.commands.renew), kCertificatesEnded))),
-      RenewCertificates(s));
+  const Members up = Joined({s.leading, s.waiting});
+  const std::string message =
+      up.empty() ? expired->text + ", so running members cannot reach each other"
+                 : fmt::format("etcd is running on {}, but {}", NamesOf(up), expired->text);
+  const Prose hint = Offer("{}[. If the other members really are lost, add <--accept> {}]",
+                           InOneLine(s.commands.renew), kCertificatesEnded);
+  const auto refusal = Fail(ErrorKind::kRefused, kCertificatesEnded, message, hint);
+  return WithSteps(up.empty() ? Overridable(refusal) : refusal, RenewCertificates(s));
 }
 
 std::string MustStayOff(const Members& members) {
@@ -118,7 +119,7 @@ Status CheckClusterAgainstBackup(const Situation& s, const RunningMembers& runni
   const etcd::Parting parting = etcd::FindParting(BackupOf(intent), CopyOf(*asked));
   const std::uint64_t theirs = parting.second.total_writes;
   if (theirs > 0 && !etcd::IsListedFirst(parting)) return {};
-  std::string message = fmt::format("plan: {}, but that cluster has {}", running.Describe(),
+  std::string message = fmt::format("{}, but that cluster has {}", running.Describe(),
                                     etcd::Describe(etcd::WriteCount{theirs, theirs}));
   if (intent.backup_revision != 0) {
     message += fmt::format(", and the backup has {}", parting.first.total_writes);
@@ -159,7 +160,7 @@ Status CheckRunningMembers(const Situation& s, const RunningMembers& running,
   const bool is_alone = s.data.has_current_members && s.voters == 1 && !s.data.is_removed;
   if (is_alone && !intent.writes) return {};
 
-  auto refusal = Fail(ErrorKind::kRefused, kMembersAnswer, "plan: " + reason,
+  auto refusal = Fail(ErrorKind::kRefused, kMembersAnswer, reason,
                       diagnose + " to find the cause and the fix");
   // Without data, an override could only start an empty second cluster.
   if (!s.has_data() && !intent.restores_backup) return refusal;
@@ -250,7 +251,7 @@ Result<std::vector<std::string>> CheckOtherCopies(const Situation& s, const Appl
         (intent.writes || !is_alone)) {
       Step diagnose = OwnCommand(s, Action::kDiagnose);
       if (copy.is_other_member && !s.is_copy) diagnose.command = RescueCommand("diagnose");
-      return WithRetry(WithSteps(Fail(ErrorKind::kRefused, "better-copy", "plan: " + line,
+      return WithRetry(WithSteps(Fail(ErrorKind::kRefused, "better-copy", line,
                                       Offer("{}run `{}` to recover the better copy[. To keep this "
                                             "data anyway, add <--accept-loss>]",
                                             s.is_copy ? "on a Linux machine with a shell, " : "",

@@ -74,11 +74,14 @@ void PrintErrorWithAdvice(const Error& error,
                               return line.label == "evidence" && line.text.text() == error.message;
                             }) > 0;
   const bool has_next = compat::Contains(advice, "next", &report::AnswerLine::label);
-  const bool next_changes_user = has_next && is_diagnosed && error.code == "permission";
-  const bool next_repeats_hint = has_next && !error.steps.empty() &&
-                                 error.steps.back().action == Action::kPlan &&
-                                 error.hint == InOneLine({error.steps.front()});
-  if (!error.hint.empty() && !next_changes_user && !next_repeats_hint) {
+  // These hints only ask for the diagnosis or for the steps that follow them.
+  constexpr std::string_view kRepeated[] = {"in-use", "certificates-ended", "rejoin-timeout"};
+  bool is_redundant = error.steps.empty() ? error.code == "members-answer"
+                                          : compat::Contains(kRepeated, error.code);
+  is_redundant |= is_diagnosed && error.code == "permission";
+  is_redundant |= !error.steps.empty() && error.steps.back().action == Action::kPlan &&
+                  error.hint == InOneLine({error.steps.front()});
+  if (!error.hint.empty() && !(has_next && is_redundant)) {
     talk.Lines({has_next ? report::TextLine("  hint: ", error.hint) : text.back()});
   }
   talk.Answer(advice);

@@ -93,16 +93,17 @@ std::vector<report::AnswerLine> LinesAfterRefusal(const RefusedCommand& refused,
     report::SaySteps("next", steps, next);
     return next;
   }
-  // These steps unpack a backup, or move a copy into place.
+  // These steps unpack a backup, move a copy into place, or renew the certificates.
+  const bool is_expired = error.code == "certificates-ended";
   if (next.empty() && !error.steps.empty() &&
-      (error.code == "data-directory" || error.steps.back().action == Action::kPlan)) {
+      (is_expired || error.code == "data-directory" ||
+       error.steps.back().action == Action::kPlan)) {
     report::SaySteps("next", error.steps, next);
     return next;
   }
   if (!outcome.diagnosis || outcome.plan) return next;
   const causes::Cause& cause = outcome.diagnosis->first();
-  const bool is_about_cluster =
-      error.code == "members-answer" || error.code == "certificates-ended";
+  const bool is_about_cluster = error.code == "members-answer" || is_expired;
   // That etcd is stopped explains no other refusal.
   if (!is_about_cluster && (cause.code == "stopped" || outcome.diagnosis->is_healthy()))
     return next;
@@ -110,6 +111,8 @@ std::vector<report::AnswerLine> LinesAfterRefusal(const RefusedCommand& refused,
   lines.front().label = "cause";
   const bool has_command = compat::Contains(next, "next", &report::AnswerLine::label) ||
                            (!next.empty() && !is_about_cluster);
+  if (is_about_cluster && !next.empty())
+    lines.push_back({"caution", "the override loses any data that only the other members have"});
   std::ranges::move(next, std::back_inserter(lines));
   // These two cures would lead back to the command that has just failed.
   const bool repeats = cause.cure == causes::Cure::kApply || cause.Does(Action::kPlan);

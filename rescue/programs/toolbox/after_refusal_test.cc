@@ -73,6 +73,18 @@ TEST_CASE("AnObstacleComesBeforeTheCommand") {
   CHECK(scene.Text() == "[also] etcd runs\n[first] stop it\n[next] apply DIR --name a --yes\n");
 }
 
+TEST_CASE("ExpiredCertificatesAreFollowedByTheirRenewal") {
+  RefusalScene scene("certificates-ended");
+  scene.error.steps = {{"renew"}};
+  scene.outcome.diagnosis.emplace().causes = {{.summary = "Expired.", .steps = {{"renew"}}}};
+  CHECK(scene.Text() == "[next] renew\n");
+  scene.Add({"--accept", "certificates-ended"}).overrides = true;
+  CHECK(scene.Text() ==
+        "[cause] Expired.\n"
+        "[caution] the override loses any data that only the other members have\n"
+        "[override] apply DIR --accept certificates-ended --yes\n[next] renew\n");
+}
+
 TEST_CASE("AWrittenChangeIsFollowedByUndoUnlessItsDataIsGone") {
   CHECK(RefusalScene("unfinished-journal").Text() == "[next] undo DIR\n");
   CHECK(RefusalScene("already-repaired").Text() == "[next] undo DIR\n");

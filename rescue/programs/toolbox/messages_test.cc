@@ -58,6 +58,15 @@ TEST_CASE("AnErrorIsPrintedOnceWithOneNextStep") {
   const Status refused = Fail(ErrorKind::kRefused, "in-use", "no", "wait");
   CHECK(printed(refused, {{"next", "x"}}).ends_with("error: no\n  hint: wait\nnext      x\n"));
   CHECK(printed(refused, {}).ends_with("error: no\n  what next: wait\n"));
+  // The hint is needless only if the diagnosis or the steps are printed.
+  const Status running = Fail(ErrorKind::kRefused, "members-answer", "no", "run diagnose");
+  CHECK(printed(running, {{"next", "x"}}).ends_with("error: no\nnext      x\n"));
+  CHECK(printed(running, {}).ends_with(": run diagnose\n"));
+  for (const char* const code : {"in-use", "certificates-ended", "rejoin-timeout"}) {
+    Error error(ErrorKind::kOther, code, "no", "do x");
+    error.steps = {{"x"}};
+    CHECK(printed(Fail(error), {{"next", "x"}}).ends_with("error: no\nnext      x\n"));
+  }
 }
 
 }  // namespace

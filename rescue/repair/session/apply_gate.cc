@@ -43,6 +43,8 @@ Status ApplyGate::Check(const Request& request, const datadir::Target& target,
     permit = causes::MayApply(observed_->observations, intent);
   }
   has_refused_ = !permit;
+  if (!permit && permit.error().code == "certificates-ended" && request.command == Command::kApply)
+    permit.error().message.insert(0, "nothing was changed: ");
   ASSIGN_OR_RETURN(permit_, std::move(permit));
   return {};
 }

@@ -89,8 +89,8 @@ commands:
                 "assertion failed: Page expected to be: 3, but self identifies as 0")
       cluster   m1 is the only member
       also      A certificate of etcd on m1 has expired: new members reject it.
-      note      plan: the peer certificate /etc/kubernetes/pki/etcd/peer.crt expired
-                on 2026-12-29, so running members cannot reach each other
+      note      the peer certificate /etc/kubernetes/pki/etcd/peer.crt expired on
+                2026-12-29, so running members cannot reach each other
       next      renew the certificates:
                 on each control plane node: kubeadm certs renew all
   - diagnose: m1/2
