@@ -5,6 +5,7 @@
 #include "rescue/live/cluster/member_client.h"
 #include "rescue/live/local/directories.h"
 #include "rescue/live/local/local_etcd.h"
+#include "rescue/live/local/observe_directory.h"
 #include "rescue/live/rejoin/local_etcd.h"
 #include "rescue/live/rejoin/member_files.h"
 #include "rescue/live/rejoin/new_member.h"
@@ -46,6 +47,17 @@ StepCommand DiagnoseCommand(const datadir::Target& target) {
   StepCommand command = RescueCommand("diagnose", target.argument, target.options);
   std::ranges::copy(datadir::OptionsOf(target.access), std::back_inserter(command.options));
   return command;
+}
+
+// Says why etcd has not started, and how to correct that, as far as diagnose knows.
+void ExplainFailedStart(const causes::Diagnosis& diagnosis, Error& error) {
+  constexpr std::string_view kCodes[] = {"unknown-flag", "address-in-use", "certificate-missing",
+                                         "disk-full",    "wrong-version",  "configuration-invalid"};
+  const auto cause = std::ranges::find_first_of(diagnosis.causes, kCodes, {}, &causes::Cause::code);
+  error.message = "rejoin: etcd did not start in time";
+  if (cause == diagnosis.causes.end() || cause->severity != causes::Severity::kOutage) return;
+  error.message = cause->summary + (cause->evidence.empty() ? "" : " Evidence: " + cause->evidence);
+  error.steps = cause->steps;
 }
 
 // For a refusal after the old member has been removed.
@@ -301,8 +313,9 @@ Status Rejoin::Join(Plan& plan, const Progress& progress) {
   }
   // A learner whose etcd has not run yet stays, so that it can join as soon as it is started.
   // Without a leader, it is the cluster that is stuck.
-  const bool is_stuck = !status && member.has_run() && status.error().code == "rejoin-timeout" &&
-                        watcher_->AskLeader().has_value();
+  const bool is_late = !status && status.error().code == "rejoin-timeout" && watcher_->AskLeader();
+  if (is_late && !member.has_run())
+    ExplainFailedStart(live::Observe(target).diagnosis, status.error());
   const Result<std::size_t> voters = status ? member.Verify() : Fail(status.error());
   if (voters) {
     outcome_.voters = *voters;
@@ -310,8 +323,8 @@ Status Rejoin::Join(Plan& plan, const Progress& progress) {
   }
   const Error& error = voters.error();
   // A learner without its files would block the start script's own `member add`.
-  if (is_stuck || error.code == kDataReplaced || error.code == "log-diverges" ||
-      error.code == "quota-too-small") {
+  if ((is_late && member.has_run()) || error.code == kDataReplaced ||
+      error.code == "log-diverges" || error.code == "quota-too-small") {
     return Fail(membership.Withdraw(outcome_.member_id, error));
   }
   return Fail(error);

@@ -2,6 +2,7 @@
 
 import json
 import os
+import shutil
 import signal
 import socket
 import subprocess
@@ -126,3 +127,21 @@ def nothing_starts_etcd(lab):
     write_file("/etc/rancher/k3s/config.yaml", "datastore-endpoint: mysql://k3s:hunter2@db/k3s\n")
     cause = expect(lab, "no-etcd", directory="/var/lib/rancher/k3s/server/db/etcd")
     check("hunter2" not in json.dumps(cause), "the datastore's password is shown")
+
+
+@scene(only=is_newest_3_5)
+def rejoin_names_a_rejected_flag(lab):
+    member, *_ = lab.start(3)
+    member.stop()
+    shutil.rmtree(member.data + "/member")
+
+    def timeout():
+        done = lab.rescue.run("rejoin", member.data, "--yes", "--timeout=3", "--json")
+        error = done.json()["error"]
+        check(error["code"] == "rejoin-timeout" and error["steps"][-1]["action"] == "rejoin", done.describe())
+        return error["message"]
+
+    check(timeout() == "rejoin: etcd did not start in time", "a cause is named although none is known")
+    member.flags["enable-v1"] = "true"
+    member.crash()
+    check("has no flag --enable-v1" in timeout(), "the rejected flag is not named")
