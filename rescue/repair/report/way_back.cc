@@ -15,14 +15,6 @@ namespace {
 using causes::Reach;
 using raftlog::Member;
 
-std::vector<Member> Where(const WayBack& way, const std::function<bool(const MemberNow&)>& is) {
-  std::vector<Member> found;
-  for (const MemberNow& each : way.members) {
-    if (is(each)) found.push_back(each.member);
-  }
-  return found;
-}
-
 bool IsSilent(const MemberNow& each) {
   return !each.here && each.reach != Reach::kNotProbed && each.reach < Reach::kAlive;
 }
@@ -59,7 +51,13 @@ Steps FinishJoin(const WayBack& way, const Member& survivor, const MemberNow& ad
   }
   Member member = added.member;
   if (member.name.empty()) member.name = added.stands_for;
-  Steps steps = JoinOne(name + " was added and has not started", way, survivor, member);
+  const std::string host = Printable(procedures::HostOf(member), 253);
+  Steps steps = JoinOne("the member at " + host + " has not started", way, survivor, member);
+  // The heading and rejoin are enough: the steps for a new machine would add the member again.
+  if (!procedures::RejoinCommands(way.host, survivor, {member}).empty()) {
+    steps.resize(2);
+    if (member.name.empty()) steps.back().place = StepPlace::On(host);
+  }
   if (!added.member.name.empty() || !way.host.kind->procedures.compacts) return steps;
   Append(steps, procedures::GetEtcdctlStep(way.host, survivor));
   steps.push_back({.sentence = "if the member cannot be started at that address",
@@ -93,14 +91,14 @@ const Member& FirstToBringBack(const WayBack& way) {
 }
 
 Steps FindNextStep(const WayBack& way) {
-  const auto here = Where(way, [](const auto& each) { return each.here; });
-  const Member survivor = here.empty() ? Member() : here.front();
+  const auto here = std::ranges::find_if(way.members, &MemberNow::here);
+  const Member survivor = here == way.members.end() ? Member() : here->member;
   if (FollowsDiagnosis(way)) return way.diagnosis.first().steps;
   if (way.diagnosis.serves && !way.api_server.empty()) return way.api_server;
   if (const MemberNow* const joining = FindJoining(way)) return FinishJoin(way, survivor, *joining);
-  const auto learners = Where(way, [](const auto& each) { return each.member.is_learner; });
-  if (!learners.empty()) {
-    const std::string name = causes::NameOf(learners.front());
+  const auto learner = std::ranges::find_if(way.members, &Member::is_learner, &MemberNow::member);
+  if (learner != way.members.end()) {
+    const std::string name = causes::NameOf(learner->member);
     if (!procedures::Rejoins(way.host)) {
       return {
           {.sentence = fmt::format(
@@ -111,7 +109,7 @@ Steps FindNextStep(const WayBack& way) {
     Steps steps = procedures::GetEtcdctlStep(way.host, survivor);
     steps.push_back({.sentence = fmt::format("promote {} to a voting member", name),
                      .command = fmt::format("{} member promote {}", way.etcdctl,
-                                            raftlog::FormatMemberId(learners.front().id)),
+                                            raftlog::FormatMemberId(learner->member.id)),
                      .place = StepPlace::Here()});
     return steps;
   }

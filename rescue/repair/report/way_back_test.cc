@@ -100,7 +100,7 @@ TEST_CASE("EveryStateHasItsOneNextCommandUntilThreeVote") {
   MemberNow& m2 = way.members.emplace_back(Numbered(2), false, false, causes::Reach::kDown);
   m2.member.is_learner = true;
   CHECK(TextOf(NextStep(way))
-            .starts_with("m2 was added and has not started:\non m2: etcd-rescue rejoin "));
+            .starts_with("the member at 10.0.0.2 has not started:\non m2: etcd-rescue rejoin "));
   m2.started = true;
   m2.reach = causes::Reach::kHasLeader;
   CHECK(TextOf(NextStep(way)) ==
@@ -128,12 +128,20 @@ TEST_CASE("KubeadmsOwnCommandsBringAMemberBack") {
   CHECK_THAT(Said(back), ContainsSubstring("next      bring another member back:\n"));
 }
 
+TEST_CASE("AMemberThatHasNotStartedNeedsOnlyRejoin") {
+  WayBack way = Rescued("kubeadm");
+  way.members.push_back({{0xa9, "", {"https://10.0.0.12:2380"}, {}, true}, false, false, {}});
+  const std::string step = TextOf(NextStep(way));
+  CHECK(step.starts_with(
+      "the member at 10.0.0.12 has not started:\non 10.0.0.12: etcd-rescue rejoin\n"));
+  CHECK_FALSE(step.contains("kubeadm"));
+}
+
 TEST_CASE("WhoWasAddedWithATypoInItsAddressIsGivenUpAgain") {
   WayBack way = Rescued();
   way.members.push_back({{0xa9, "", {"http://10.0.0.22:2380"}, {}, true}, false, false, {}, "m2"});
   way.missing.erase(way.missing.begin());
-  CHECK(TextOf(NextStep(way))
-            .starts_with("http://10.0.0.22:2380 was added and has not started:\non m2: "));
+  CHECK(TextOf(NextStep(way)).starts_with("the member at 10.0.0.22 has not started:\non m2: "));
   CHECK(TextOf(NextStep(way)).ends_with("at that address:\nhere:  etcdctl member remove a9"));
   // A voter: nothing can be written any more, its removal neither.
   way.members.back().member.is_learner = false;
