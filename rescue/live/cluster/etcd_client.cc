@@ -88,9 +88,7 @@ bool IsAccessError(const Error& error) {
 }
 
 EtcdClient::EtcdClient(Credentials credentials, std::chrono::milliseconds time_limit)
-    : credentials_(std::move(credentials)), time_limit_(time_limit) {
-  OfferHttp2(credentials_.tls);
-}
+    : credentials_(std::move(credentials)), time_limit_(time_limit) {}
 
 void EtcdClient::SetLoginEndpoint(std::string endpoint) {
   const std::scoped_lock lock(mutex_);

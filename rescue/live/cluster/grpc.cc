@@ -1,7 +1,6 @@
 #include "rescue/live/cluster/grpc.h"
 
 #include <nghttp2/nghttp2.h>
-#include <openssl/ssl.h>
 
 #include "rescue/live/network/connect.h"
 
@@ -272,15 +271,10 @@ Result<std::string> ReadGrpcResponse(http::Stream& stream, const http::Timer& ti
   return UnaryCall(stream, timer).Run({}, {});
 }
 
-void OfferHttp2(const http::TlsContext& tls) {
-  constexpr std::array<unsigned char, 3> kProtocols = {2, 'h', '2'};
-  (void)::SSL_CTX_set_alpn_protos(tls.get(), kProtocols.data(), kProtocols.size());
-}
-
 Result<std::string> CallGrpc(const http::Server& server, const http::TlsContext& tls,
                              const GrpcRequest& request, std::chrono::milliseconds timeout) {
   const http::Timer timer({.connect = kToConnect, .silence = timeout, .total = timeout});
-  ASSIGN_OR_RETURN(http::Stream stream, http::Connect(server, std::nullopt, tls, timer));
+  ASSIGN_OR_RETURN(http::Stream stream, http::Connect(server, std::nullopt, tls, timer, "h2"));
   UnaryCall call(stream, timer);
   auto response = call.Run(server, request);
   // With TLS 1.3, the alert about a rejected client certificate is read after the write has failed.

@@ -20,9 +20,6 @@ struct GrpcRequest {
   std::optional<std::uint32_t> max_response = {};
 };
 
-// Prepares a TLS context for CallGrpc. It is then unsuitable for HTTP/1.1.
-void OfferHttp2(const http::TlsContext& tls);
-
 // Returns the response message, which may have up to 2 GiB. The timeout starts again after each MiB
 // of it. Errors: kEtcdError, and those in network/failure.h.
 Result<std::string> CallGrpc(const http::Server& server, const http::TlsContext& tls,

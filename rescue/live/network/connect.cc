@@ -95,8 +95,9 @@ Result<UniqueFd> ConnectSocket(const Server& server, const Timer& timer) {
                     std::system_category().message(error));
 }
 
-Status Secure(Stream& stream, const Server& server, const TlsContext& tls, const Timer& timer) {
-  Status started = stream.StartTls(tls, server.host, timer);
+Status Secure(Stream& stream, const Server& server, const TlsContext& tls, const Timer& timer,
+              std::string_view protocol = {}) {
+  Status started = stream.StartTls(tls, server.host, timer, protocol);
   if (!started) started.error().Within("connect to " + server.Authority());
   return started;
 }
@@ -151,13 +152,13 @@ bool HasDnsFailed(const Server& server) {
 }
 
 Result<Stream> Connect(const Server& server, const std::optional<Proxy>& proxy,
-                       const TlsContext& tls, const Timer& timer) {
+                       const TlsContext& tls, const Timer& timer, std::string_view protocol) {
   ASSIGN_OR_RETURN(UniqueFd socket, ConnectSocket(proxy ? proxy->server : server, timer));
   Stream stream(std::move(socket));
   if (proxy && proxy->server.tls) RETURN_IF_ERROR(Secure(stream, proxy->server, tls, timer));
   if (!server.tls) return stream;
   if (proxy) RETURN_IF_ERROR(OpenTunnel(stream, server, *proxy, timer));
-  RETURN_IF_ERROR(Secure(stream, server, tls, timer));
+  RETURN_IF_ERROR(Secure(stream, server, tls, timer, protocol));
   return stream;
 }
 

@@ -22,8 +22,8 @@ Result<std::vector<Address>> Resolve(const Server& server);
 // That they do not know the name is no failure.
 bool HasDnsFailed(const Server& server);
 
-// The error codes are listed in failure.h.
+// With TLS, the server is offered `protocol`, such as "h2". The error codes are listed in failure.h.
 Result<Stream> Connect(const Server& server, const std::optional<Proxy>& proxy,
-                       const TlsContext& tls, const Timer& timer);
+                       const TlsContext& tls, const Timer& timer, std::string_view protocol = {});
 
 }  // namespace rescue::http

@@ -110,7 +110,8 @@ Result<std::size_t> Stream::Complete(const std::function<long()>& call, const Ti
   }
 }
 
-Status Stream::StartTls(const TlsContext& context, const std::string& host, const Timer& timer) {
+Status Stream::StartTls(const TlsContext& context, const std::string& host, const Timer& timer,
+                        std::string_view protocol) {
   BIO* const tls = context ? ::BIO_new_ssl(context.get(), /*client=*/1) : nullptr;
   if (tls == nullptr) return Fail(ErrorKind::kOther, failure::kBroken, "TLS is not configured");
   bio_.reset(::BIO_push(tls, bio_.release()));
@@ -119,6 +120,11 @@ Status Stream::StartTls(const TlsContext& context, const std::string& host, cons
   if (::X509_VERIFY_PARAM_set1_ip_asc(::SSL_get0_param(ssl), host.c_str()) != 1) {
     (void)::SSL_set1_host(ssl, host.c_str());
     (void)::SSL_set_tlsext_host_name(ssl, host.c_str());
+  }
+  if (!protocol.empty()) {
+    std::vector<unsigned char> list = {static_cast<unsigned char>(protocol.size())};
+    list.insert(list.end(), protocol.begin(), protocol.end());
+    (void)::SSL_set_alpn_protos(ssl, list.data(), static_cast<unsigned>(list.size()));
   }
   const auto done = Complete([tls] { return ::BIO_do_handshake(tls); }, timer);
   if (done && *done > 0) return {};

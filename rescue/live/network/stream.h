@@ -58,8 +58,10 @@ class Stream {
   static Stream Replaying(std::string_view bytes);
 
   // Continues with TLS on top of what the stream is now. The server's certificate is checked
-  // against `host`; the context decides whether an invalid one is an error.
-  Status StartTls(const TlsContext& context, const std::string& host, const Timer& timer);
+  // against `host`; the context decides whether an invalid one is an error. `protocol` is
+  // offered with ALPN, unless it is empty.
+  Status StartTls(const TlsContext& context, const std::string& host, const Timer& timer,
+                  std::string_view protocol = {});
   // Returns why the server's certificate is invalid, or an empty string.
   std::string CertificateProblem() const;
 
