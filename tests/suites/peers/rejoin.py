@@ -12,6 +12,7 @@ import re
 import shutil
 import subprocess
 
+import rejoin_access
 import rejoin_checks
 import rejoin_diverged
 import rejoin_meanwhile
@@ -444,7 +445,10 @@ def groups():
         group("diverged-follower", rejoin_diverged.lacks_writes),
         group("diverged-leader", rejoin_diverged.lacks_writes, is_leader=True),
         group("wrong-value-on-leader", rejoin_diverged.wrong_value_on_leader),
+        group("own-key-on-leader", rejoin_diverged.own_key_on_leader),
         group("corrupt-page-on-voter", rejoin_diverged.corrupt_page_on_voter,
               among=[each for each in versions.all_versions() if not each.startswith("3.4")]),
         group("other-compaction", rejoin_diverged.lacks_only_a_compaction),
+        group("lag-behind-tls", rejoin_access.lag_behind_tls),
+        group("names-below-host", rejoin_access.names_below_host),
         group("addresses-for-names", addresses_for_names)]

@@ -13,7 +13,7 @@ import shutil
 import threading
 
 from bench import check, versions
-from etcdlab.client import EtcdError, revision_of
+from etcdlab.client import EtcdError, b64, revision_of
 from etcdlab.cluster import initial_cluster
 from etcdlab.waiting import wait_until
 from rejoin_lab import RejoinCluster
@@ -144,6 +144,20 @@ def wrong_value_on_leader(bench, version):
         check("the data of %s differs" % wrong.name in said, said)
         wrong.rejoin("--yes")
         return cluster.check_whole(broken, freeze=True)
+
+
+def own_key_on_leader(bench, version):
+    """A transaction has succeeded only on the leader. A comparison with itself would show no loss."""
+    with RejoinCluster(bench, version, is_aged=False) as cluster:
+        _, _, leader = cluster.members
+        restore_with_older_last_member(cluster, version, lambda: cluster.write("lock", 1))
+        cluster.make_leader(leader)
+        is_unlocked = {"key": b64(b"/lock/0"), "target": "VERSION", "version": 0}
+        creation = {"requestPut": {"key": b64(b"/only-here"), "value": b64(b"value")}}
+        cluster.wait("the transaction", lambda: leader.client.txn([is_unlocked], [creation]))
+        lost = leader.check_refused("would-lose-writes")["rejoin"]["plan"]["lost_keys"]
+        check(lost == ["/only-here"], "the lost keys are %s" % lost)
+    return "the leader's own key needs consent"
 
 
 def corrupt_page_on_voter(bench, version):
