@@ -91,8 +91,11 @@ def broken_members(bench, version, breakages, **setup):
     with RejoinCluster(bench, version, **setup) as cluster:
         cluster.make_leader(cluster.members[0])
         cluster.keep_writing(cluster.members[0])
+        member = None
         for breakage in breakages:
-            member = bench.random.choice(cluster.members[1:])
+            # The WAL of a member that has rejoined lacks the record, and so cannot show it to be corrupt.
+            if breakage is not change_a_record:
+                member = bench.random.choice(cluster.members[1:])
             result = break_and_rejoin(cluster, member, breakage)
             check(result["verified"] and result["voters"] == len(cluster.members), str(result))
             kept = [glob.glob(path + "/member/snap/db") for path in result["old_data"]]
