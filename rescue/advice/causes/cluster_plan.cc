@@ -64,6 +64,14 @@ std::vector<NodeReport> Identify(const std::vector<NodeReport>& reports) {
   return nodes;
 }
 
+Members VotersOf(const NodeReport& node) {
+  Members voters = Joined({{node.member.member}, node.member.others});
+  std::erase_if(voters, [&](const raftlog::Member& member) {
+    return member.is_learner || (member.id == 0 && node.data.alone);
+  });
+  return voters;
+}
+
 // Whether the node's data, and not only its configuration, names other members.
 bool ListsOthers(const NodeReport& node) {
   return std::ranges::any_of(node.member.others, [](const auto& other) { return other.id != 0; });
@@ -179,36 +187,33 @@ class Planner {
     return best_->member.serves || writes > StandingOf(best_).writes;
   }
 
-  // The voters, as the best copy has them.
-  Members Voters() const {
-    Members voters = Joined({{best_->member.member}, best_->member.others});
-    std::erase_if(voters, [&](const raftlog::Member& member) {
-      return member.is_learner || (member.id == 0 && best_->data.alone);
-    });
-    return voters;
-  }
-
   // A member without an ID is known only from the configuration.
   bool IsListedByBest(const NodeReport& node) const {
     const raftlog::Member* const listed = FindByAddress(best_->member.others, node.member.member);
     return listed != nullptr && listed->id != 0;
   }
 
-  bool IsMajority(const Nodes& nodes) const { return 2 * nodes.size() > Voters().size(); }
+  bool IsMajority(const Nodes& nodes) const { return 2 * nodes.size() > VotersOf(*best_).size(); }
 
   // Raft keeps every acknowledged write if a majority starts, unless a disk has lost data. That
-  // shows as an entry that the best copy has committed and the majority lacks.
+  // shows as an entry that the best copy has committed and that members lack which can elect a
+  // leader among themselves.
   Nodes FindIntactMajority() const {
-    const Members voters = Voters();
+    const Members voters = VotersOf(*best_);
     Nodes intact = Select(history_, [&](const NodeReport& node) {
       return node.member.is_intact &&
              compat::Contains(voters, node.member.member.id, &raftlog::Member::id);
     });
     const std::uint64_t committed = std::max(best_->data.commit, best_->data.consistent_index);
-    const bool has_all = std::ranges::any_of(intact, [&](const NodeReport* node) {
-      return node == best_ || StandingOf(node).position >= committed;
+    const Nodes lacking = Select(intact, [&](const NodeReport& node) {
+      return &node != best_ && StandingOf(&node).position < committed;
     });
-    return IsMajority(intact) && has_all ? intact : Nodes();
+    // A member that serves is behind only because its report was made earlier.
+    const Nodes behind =
+        Select(lacking, [](const NodeReport& node) { return !node.member.serves; });
+    const bool may_outvote = std::ranges::any_of(
+        behind, [&](const NodeReport* node) { return 2 * behind.size() > VotersOf(*node).size(); });
+    return IsMajority(intact) && lacking.size() < intact.size() && !may_outvote ? intact : Nodes();
   }
 
   // A first node that has bootstrapped again lists nobody, so the other reports count then.
@@ -338,7 +343,7 @@ class Planner {
     }
     const etcd::Cost cost = etcd::CostOfKeeping(plan_.comparison, NumberOf(best_), handled);
     std::ranges::copy(cost.lost, std::back_inserter(plan_.lost));
-    for (const std::string& note : cost.notes) Append(plan_.note, Say(note));
+    for (const Prose& note : cost.notes) Append(plan_.note, Say(note));
   }
 
   void Start(const Nodes& intact) {

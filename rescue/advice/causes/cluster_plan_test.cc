@@ -56,6 +56,23 @@ TEST_CASE("TwoIntactMembersOfThreeNeedNoRescue") {
   CHECK(TextOf(plan->later.at(0)).contains("on m2: etcd-rescue rejoin"));
 }
 
+TEST_CASE("AMajorityOfOldDisksIsNotStartedBesideANewerOne") {
+  const auto plan = PlanCluster(ReportsOfDisks({OfThree({20}), OfThree({20}), OfThree({100})}));
+  CHECK((plan->started.empty() && plan->kept == "m2" && plan->lost.empty()));
+  CHECK(PlanCluster(ReportsOfDisks({OfThree({20}), OfThree({100}), OfThree({100})}))
+            ->started.size() == 3);
+}
+
+TEST_CASE("AVerifiedRescueIsNotReversedByTheMembersThatItHasRemoved") {
+  std::vector<NodeReport> reports = ReportsOfDisks({RescuedWith(0), OfThree({20}), OfThree({20})});
+  CHECK(PlanCluster(reports)->started.size() == 2);
+  reports[0].data.was_rescued = true;
+  CHECK(PlanCluster(reports)->started == std::vector<std::string>{"m0"});
+  reports = ReportsOfDisks({RescuedWith(0), OfThree({30}), OfThree({30})});
+  reports[0].data.was_rescued = true;
+  CHECK(PlanCluster(reports)->started.size() == 2);
+}
+
 TEST_CASE("ARepairableCopyWinsOverAStaleOne") {
   const auto plan = PlanCluster(ReportsOf({State::kStale, State::kGone, State::kCorrupt}));
   CHECK(StepsOfPlan(*plan) == "m0: stop; m2: etcd-rescue apply /data; ");

@@ -41,6 +41,7 @@ struct HistoryRank {
   std::ptrdiff_t histories_not_preferred = 0;  // to this one
   bool has_lossless_repair = false;
   bool serves = false;
+  bool was_rescued = false;
   std::uint64_t writes_after_repair = 0;
   bool is_member = false;
   std::size_t members = 0;
@@ -321,6 +322,7 @@ class Ranker {
             .histories_not_preferred = std::ssize(histories) - CountBetter(history, histories),
             .has_lossless_repair = IsRepairLossKnown(best) && RepairLoss(best) == 0,
             .serves = Serves(history),
+            .was_rescued = copies_[best].was_rescued,
             .writes_after_repair = Excess(standing(best).writes, RepairLoss(best)),
             .is_member = !copies_[best].removed,
             .members = CountMembers(history),
@@ -366,6 +368,22 @@ class Ranker {
   RankingNotes notes_;
 };
 
+Status RefuseLoss(const Comparison& comparison) {
+  const std::size_t kept = *comparison.recommended;
+  const Copy& best = comparison.survivors[kept];
+  // Beside a cluster that serves, only rejoin gives a copy up, and it can compare more.
+  Numbers left_to_rejoin = comparison.ranking;
+  std::erase_if(left_to_rejoin, [&](std::size_t copy) {
+    return !best.serves || comparison.Verdict(kept, copy).certainty != Certainty::kUnknown;
+  });
+  const Cost cost = CostOfKeeping(comparison, kept, left_to_rejoin);
+  if (cost.lost.empty()) return {};
+  return Fail(
+      ErrorKind::kRefused, "would-lose-writes",
+      fmt::format("keeping {} loses {}", best.label, fmt::join(cost.lost, ", and ")),
+      "keep the other copies: `etcd-rescue deleted --from` may be able to fetch keys from them");
+}
+
 }  // namespace
 
 std::vector<std::size_t> Comparison::History(std::size_t number) const {
@@ -407,7 +425,7 @@ Status Judge(const Comparison& comparison) {
   if (comparison.recommended) {
     const Copy& best = comparison.survivors[*comparison.recommended];
     const auto is_foreign = [&](const Copy& other) { return HaveOtherIds(best, other); };
-    if (std::ranges::none_of(comparison.survivors, is_foreign)) return {};
+    if (std::ranges::none_of(comparison.survivors, is_foreign)) return RefuseLoss(comparison);
     return Fail(ErrorKind::kRefused, "different-clusters",
                 "the survivors belong to different clusters since the restore",
                 "never start the old data again; `etcd-rescue rejoin` replaces it");

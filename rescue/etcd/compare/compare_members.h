@@ -7,7 +7,8 @@
 //  3. It is not known to be wrong, by the hash of a majority or by a CORRUPT alarm. That applies only
 //     to a difference that no rescue or restore explains.
 //  4. It is a recorded restore, or has objects to lose (preference.h).
-//  5. It serves; it has more writes, less those that its repair loses; more members have it.
+//  5. It serves; a rescue has removed the other members from it; it has more writes, less those
+//     that its repair loses; more members have it.
 //
 // Within one history the order is Raft's (Raft paper 5.4.1): the copy that has more of the entries
 // that no later leader has replaced comes first, less the writes that its repair loses. A copy whose
@@ -81,7 +82,7 @@ Comparison Compare(std::vector<Copy> copies);
 struct Cost {
   // These need consent: "2 objects that only m1 and m2 have: 2 Secrets in shop".
   std::vector<std::string> lost;
-  std::vector<std::string> notes;  // sentences on what needs none
+  std::vector<Prose> notes;  // sentences on what needs none
 };
 // The copies in `except` are left out.
 Cost CostOfKeeping(const Comparison& comparison, std::size_t kept,
@@ -102,9 +103,9 @@ struct Choice {
 // because the best copy has everything.
 std::vector<Choice> ListChoices(const Comparison& comparison);
 
-// What a script should see: no error if a copy is recommended and nothing diverges; otherwise
-// "survivors-diverge" (kDataDamaged), "different-clusters" (kRefused) or "no-survivor"
-// (kDataDamaged).
+// What a script should see: no error if a copy is recommended, nothing diverges, and giving up the
+// others needs no consent. Otherwise "survivors-diverge" or "no-survivor" (kDataDamaged), or
+// "different-clusters" or "would-lose-writes" (kRefused).
 Status Judge(const Comparison& comparison);
 
 }  // namespace rescue::etcd

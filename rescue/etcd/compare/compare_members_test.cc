@@ -56,7 +56,7 @@ Copy Learner(Copy survivor) {
 
 Copy Unusable(Copy survivor) {
   survivor.has_log = survivor.has_backend = false;
-  survivor.last_term = survivor.last_index = 0;
+  survivor.last_term = survivor.last_index = survivor.revision = 0;
   survivor.damage = {"nothing can be read"};
   return survivor;
 }
@@ -177,7 +177,7 @@ std::vector<Case> Cases() {
        "B",
        "A: it needs a repair: 1 problem",
        "A is not recommended, but its Raft log ends later (term 2, index 900)",
-       ""},
+       "would-lose-writes"},
       {"damaged_learner_loses_to_healthy_learner",
        {Damaged(Learner(Voter("A", 1, 2, 900))), Learner(Voter("B", 2, 2, 900))},
        "BA",
@@ -248,7 +248,7 @@ std::vector<Case> Cases() {
        "B",
        "A: it needs a repair: read log",
        "A is not recommended, but its Raft log ends later",
-       ""},
+       "would-lose-writes"},
       {"repaired_twice_is_warned_of",
        {With(Voter("A", 1, 2, 900), [](auto& s) { s.alone = true; }),
         With(Voter("B", 2, 2, 902), [](auto& s) { s.alone = true; })},
@@ -345,7 +345,7 @@ std::vector<Case> Cases() {
        "B",
        "A: etcd has raised a CORRUPT alarm",
        "its Raft log ends later",
-       ""},
+       "would-lose-writes"},
       {"corrupt_alarm_known_only_to_another_member",
        {Voter("A", 1, 2, 900), Alarms(Voter("B", 2, 2, 900), {1})},
        "BA",

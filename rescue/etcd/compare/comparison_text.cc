@@ -116,7 +116,8 @@ void Recommend(const RankingNotes& notes, Comparison& comparison) {
   const bool is_restore =
       !comparison.needs_choice &&
       std::ranges::any_of(comparison.standings[first].partings, [&](const Parting& parting) {
-        return parting.first.may_be_restore && (parting.has_common_past || clusters.size() <= 1);
+        return parting.has_same_backup ||
+               (parting.first.may_be_restore && (parting.has_common_past || clusters.size() <= 1));
       });
   if (is_restore) {
     comparison.recommended = first;
@@ -260,7 +261,7 @@ void CompareHashes(Comparison& comparison) {
   std::map<std::uint32_t, std::vector<std::string>> groups;
   const KeySpaceHash* first = nullptr;
   for (const auto& survivor : comparison.survivors) {
-    if (!survivor.hash) continue;
+    if (!survivor.hash || survivor.lacks_records()) continue;
     if (first == nullptr) first = &*survivor.hash;
     const bool alike = survivor.hash->revision == first->revision &&
                        survivor.hash->compact_revision == first->compact_revision;
@@ -377,9 +378,9 @@ Cost CostOfKeeping(const Comparison& comparison, std::size_t kept,
     if (!holders.needs_consent) {
       cost.notes.push_back(
           comparison.Verdict(kept, holders.fullest).maybe_deleted > 0
-              ? DescribeMaybeDeleted(lost, copy.label, name) +
-                    ". `etcd-rescue deleted --from` can fetch them"
-              : fmt::format("keeping {} loses {}", name, DescribeLoss(lost, name, holders.labels)));
+              ? Offer("{}[. `etcd-rescue deleted <--from>` can fetch them]",
+                      DescribeMaybeDeleted(lost, copy.label, name))
+              : Offer("keeping {} loses {}", name, DescribeLoss(lost, name, holders.labels)));
     } else if (!copy.unreadable.empty()) {
       cost.lost.push_back(fmt::format("any newer writes of {} ({})", copy.label, copy.unreadable));
     } else if (!lost.is_contained() || lost.counts_deleted() || !lost.may_be_restore) {

@@ -93,6 +93,7 @@ struct Copy {
   bool learner = false;
   bool removed = false;             // from the cluster, before it broke down
   bool alone = false;               // it is the only member
+  bool was_rescued = false;         // A verified rescue has made it that.
   std::vector<std::string> damage;  // one line each; empty if it is intact
   // The IDs of all members with an active CORRUPT alarm, as recorded in this copy. ID 0 means that
   // etcd found a difference and could not determine which member is wrong.
@@ -105,6 +106,8 @@ struct Copy {
   bool usable() const { return has_log || has_backend; }
   // In the report of an earlier release, only the keys may show the damage.
   bool is_damaged() const { return !damage.empty() || (keys && keys->is_corrupt); }
+  // Its database then has another hash, whatever its history.
+  bool lacks_records() const { return repair_loss.value_or(0) > 0 || is_beyond_repair; }
   // Whether it has every write that its cluster has committed.
   bool is_current() const { return is_running && serves; }
 };

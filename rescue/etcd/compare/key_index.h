@@ -20,7 +20,7 @@ struct KeyVersion {
   bool is_presumed : 1 = false;
   // The WAL was searched, and does not have this value.
   bool is_unlogged : 1 = false;
-  // A later request in the same WAL has given the key the state that it has in the cluster.
+  // The cluster has had this write, and a later request has given the key its state there.
   bool is_superseded : 1 = false;
   bool has_lease : 1 = false;
   std::uint64_t created : 48 = 0;  // 0 for a deletion

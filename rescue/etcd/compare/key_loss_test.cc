@@ -53,7 +53,7 @@ TEST_CASE("HeartbeatsNeverOutweighObjects") {
   CHECK(ChoicesOf(pair).empty());
   CHECK(CostOfKeeping(pair, 1).lost.empty());
   CHECK(CostOfKeeping(pair, 1).notes ==
-        Texts{"keeping cp-1 loses no object, only heartbeats and events on cp-0"});
+        std::vector<Prose>{"keeping cp-1 loses no object, only heartbeats and events on cp-0"});
   CHECK(CostOfKeeping(pair, 0).lost ==
         Texts{"6 objects that only cp-1 has: 4 Secrets and 2 Deployments in shop"});
   CHECK(ListLostKeys(pair, 0).at(0) == "lost: /registry/deployments/shop/d1");

@@ -122,6 +122,7 @@ class CopyPair {
     parting_.first.is_restore = IsRecordedRestore(a_.copy, b_.copy);
     parting_.second.is_restore = IsRecordedRestore(b_.copy, a_.copy);
     const bool is_recorded = parting_.first.is_restore || parting_.second.is_restore;
+    parting_.has_same_backup = !is_recorded && HaveSameBackup();
     parting_.first.may_be_restore = is_recorded ? parting_.first.is_restore : MayBeRestore(a_, b_);
     parting_.second.may_be_restore =
         is_recorded ? parting_.second.is_restore : MayBeRestore(b_, a_);
@@ -203,13 +204,27 @@ class CopyPair {
     if (!match_.different || number < *match_.different) common_entry_ = entry;
   }
 
+  // Whether two members were each restored from one backup, and have never been in one cluster. Their
+  // logs then reach the common past at about the same index. A running member shows no more than that.
+  bool HaveSameBackup() const {
+    const auto begins_there = [&](const PairSide& own, const PairSide& other) {
+      const std::uint64_t margin = kEntriesOfStart + Excess(own.applied, match_.agreed);
+      return (own.was_ever_restored() || own.copy.is_running) && !HasRunIn(own.copy, other.copy) &&
+             own.RevisionAtEntry(0) <= other.applied &&
+             own.EntryAtRevision(match_.agreed) <= other.EntryAtRevision(match_.agreed) + margin;
+    };
+    return HaveOtherIds(a_.copy, b_.copy) && a_.copy.peer_urls != b_.copy.peer_urls &&
+           HaveCommonRecords() && begins_there(a_, b_) && begins_there(b_, a_);
+  }
+
   // A restore looks like a member that lags, unless the two share an entry or a write from after it.
   bool MayBeRestore(const PairSide& own, const PairSide& other) const {
     const LogOrigin origin = own.copy.origin;
     const bool is_continued =
         logs_.proven != 0 || (own.copy.has_logged_writes && match_.shared >= own.applied);
-    if (is_continued || origin == LogOrigin::kBootstrap || origin == LogOrigin::kRepair ||
-        own.last <= 1 || own.copy.cluster_id == 0 || other.copy.cluster_id == 0) {
+    if (is_continued || parting_.has_same_backup || origin == LogOrigin::kBootstrap ||
+        origin == LogOrigin::kRepair || own.last <= 1 || own.copy.cluster_id == 0 ||
+        other.copy.cluster_id == 0) {
       return false;
     }
     // Only a restore gives the same data another cluster ID. With the same ID, the other cluster must
@@ -343,7 +358,7 @@ class CopyPair {
   void Complete(const PairSide& own, const PairSide& other, OwnPart& part) const {
     part.total_writes = own.last - 1;
     part.serves = own.copy.serves && !SkipsWrites(own.copy);
-    part.is_overtaken = other.copy.serves && !own.copy.serves;
+    part.is_overtaken = parting_.has_same_backup || (other.copy.serves && !own.copy.serves);
     part.has_same_leader = own.copy.serves && ServesInClusterOf(other.copy, own.copy);
     if (!is_lag_proven_ || !(part.only_lags || HaveSameWrites()))
       part.writes = CountOwn(own, other);
@@ -424,11 +439,7 @@ Fact HaveSameHash(const Copy& a, const Copy& b) {
     return Fact::Unknown();
   }
   if (a.hash->hash == b.hash->hash) return Fact::Yes();
-  // A database that is known to lack records has another hash, whatever its history.
-  const auto lacks_records = [](const Copy& copy) {
-    return copy.repair_loss.value_or(0) > 0 || copy.is_beyond_repair;
-  };
-  return lacks_records(a) || lacks_records(b) ? Fact::Unknown() : Fact::No();
+  return a.lacks_records() || b.lacks_records() ? Fact::Unknown() : Fact::No();
 }
 
 }  // namespace rescue::etcd

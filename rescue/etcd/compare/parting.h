@@ -74,6 +74,8 @@ struct Parting {
   bool only_differs = false;           // and nothing else shows a fork
   bool has_only_wrong_values = false;  // of writes that both have, which shows corruption
   bool has_common_past = false;
+  bool has_same_backup =
+      false;  // Two members were each restored from it, as clusters of their own.
   std::optional<std::uint64_t> different_number;  // KeyMatch::different
   OwnPart first;
   OwnPart second;

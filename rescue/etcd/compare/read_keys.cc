@@ -2,6 +2,7 @@
 
 #include "rescue/common/edit/overlay.h"
 #include "rescue/etcd/compare/key_index_builder.h"
+#include "rescue/etcd/compare/log_match.h"
 #include "rescue/etcd/mvcc/online_sweep.h"
 #include "rescue/etcd/mvcc/wal_interpreter.h"
 #include "rescue/etcd/reconstruct/key_history.h"
@@ -335,6 +336,18 @@ void MarkSupersededWrites(const FileView& data, const Findings& findings, const 
       if (entry.index <= findings.LastIndex() && leads_to(operation, write))
         write->is_superseded = false;
     });
+  }
+  // A leader's progress, or a request that only this member has missed, shows that it has not forked.
+  // The cluster has then had its last writes too, and may have updated those objects since.
+  auto writes = marked->shards | std::views::join;
+  const bool has_followed =
+      MatchLogs(member, cluster).proven != 0 ||
+      std::ranges::any_of(writes, [](const KeyVersion& write) { return write.is_superseded; });
+  for (KeyVersion& write : writes) {
+    const KeyVersion* const theirs = has_followed ? cluster.keys->Find(write.key) : nullptr;
+    if (theirs != nullptr && theirs->modified > marked->revision &&
+        (theirs->version > write.version || theirs->created > marked->revision))
+      write.is_superseded = true;
   }
   member.keys = marked;
 }

@@ -356,6 +356,7 @@ json ToJson(const Copy& survivor) {
   document["partner_urls"] = survivor.partner_urls;
   document["intact_log"] = survivor.is_log_intact;
   document["beyond_repair"] = survivor.is_beyond_repair;
+  if (survivor.was_rescued) document["rescued"] = true;
   document["unapplied_writes"] = survivor.unapplied_writes;
   if (survivor.repair_loss) document["repair_loss"] = *survivor.repair_loss;
   if (survivor.hash) {
@@ -397,6 +398,7 @@ Result<Copy> ReadSummary(const json& document) {
     }
     survivor.is_log_intact = document.value(field = "intact_log", false);
     survivor.is_beyond_repair = document.value(field = "beyond_repair", false);
+    survivor.was_rescued = document.value(field = "rescued", false);
     survivor.unapplied_writes = document.value(field = "unapplied_writes", std::uint64_t{0});
     field = "repair_loss";
     if (document.contains(field)) survivor.repair_loss = document.at(field).get<std::uint64_t>();

@@ -279,7 +279,9 @@ Status CompareAll(const PlaceWords& words, std::uint64_t revision, const std::st
   for (const std::string& stop : to_stop) {
     report::Add(found.lines, {&stop == to_stop.data() ? "first" : "", stop, true});
   }
-  report::Add(found.lines, {"next", commands[*comparison.recommended], true});
+  // Scripts run the command behind `next`, and this one does not know the other copies.
+  const bool loses = !etcd::CostOfKeeping(comparison, *comparison.recommended).lost.empty();
+  report::Add(found.lines, {loses ? "override" : "next", commands[*comparison.recommended], true});
   return etcd::Judge(comparison);
 }
 
@@ -320,7 +322,8 @@ const Command kCompareCommand = {.name = "compare",
   etcd-rescue compare --disk /dev/vdb --disk /dev/vdc --secret master-secret.json
   ssh node-b etcd-rescue inspect --json | etcd-rescue compare /var/lib/etcd -
 Given each node's `diagnose --json` output, it prints the plan for the whole cluster.
-The exit code is 6 if the survivors have different data, and 7 if they are from different clusters.)",
+The exit code is 6 if the survivors have different data, and 7 if they are from different clusters,
+or if keeping the best one loses data that another has.)",
                                  .declare = Own<CompareCommand>};
 
 }  // namespace rescue::cli

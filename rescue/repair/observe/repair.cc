@@ -2,6 +2,7 @@
 
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/etcd/plan/plan_text.h"
+#include "rescue/etcd/plan/strategies.h"
 #include "rescue/repair/datadir/rescue_records.h"
 
 namespace rescue::observe {
@@ -30,8 +31,9 @@ Result<etcd::Advice> PlanEveryStrategy(const datadir::Target& target, const File
 }
 
 etcd::Copy SummarizeData(const datadir::Target& target, const etcd::Findings& findings) {
-  etcd::Copy summary =
-      etcd::DescribeCopy(*target.data, findings, target.name, datadir::ReadRescueRecords(target));
+  const datadir::RescueRecords records = datadir::ReadRescueRecords(target);
+  etcd::Copy summary = etcd::DescribeCopy(*target.data, findings, target.name, records);
+  summary.was_rescued = summary.alone && !records.removed.empty();
   if (target.manifest() != nullptr) summary.server_version = target.manifest()->version;
   return summary;
 }
@@ -47,6 +49,9 @@ causes::Repair AssessRepair(const datadir::Target& target, const etcd::Findings&
   }
   const etcd::RepairVerdict verdict = etcd::JudgeRepair(*advice);
   summary.is_beyond_repair = verdict.is_possible.is_no();
+  // The missing option only names the member, so an intact database is kept whole.
+  if (verdict.is_possible.is_unknown() && findings.backend && !etcd::BackendIsLost(findings))
+    summary.repair_loss = 0;
   if (verdict.way == nullptr) return {.is_possible = verdict.is_possible};
   const etcd::Alternative& way = *verdict.way;
   const etcd::PlanOptions& options = way.options;

@@ -272,8 +272,9 @@ TextLines Brief(const etcd::Comparison& comparison, bool lists_keys) {
   const etcd::Cost cost = comparison.recommended
                               ? etcd::CostOfKeeping(comparison, *comparison.recommended)
                               : etcd::Cost();
-  List(lines, "note", cost.notes);
   std::vector<etcd::Choice> choices = etcd::ListChoices(comparison);
+  if (choices.empty()) List(lines, "lost", cost.lost);
+  List(lines, "note", cost.notes);
   if (!lists_keys) OfferListsOfKeys(comparison, choices);
   std::vector<std::string> texts;
   for (const etcd::Choice& choice : choices) texts.push_back(choice.text);

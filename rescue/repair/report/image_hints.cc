@@ -144,7 +144,7 @@ constexpr ImageHint kImageHints[] = {
     {"snapshot-not-* snapshot-truncated snapshot-damaged object-* full-short another-past "
      "tail-not-in-snapshot",
      kReplace, "copy the backup again, or choose another one"},
-    {"different-clusters no-survivor survivors-diverge bad-summary", kReplace,
+    {"different-clusters no-survivor survivors-diverge would-lose-writes bad-summary", kReplace,
      "attach only disks of one cluster, and choose among them in the wizard, or restore a backup"},
     {"bad-job bad-json bad-yaml", kReplace,
      "correct the job, and check it on your workstation with `etcd-rescue run --check`"},

@@ -147,6 +147,7 @@ TEST_CASE("ARecoveredMemberIsStartedUnlessThatLosesWrites") {
 
   for (const std::size_t removed : {0U, 1U}) {
     etcd::Copy& newer = *machine.diagnosed[removed].summary;
+    newer.keys.reset();  // so that any write may be an object
     newer.revision += 30;
     newer.consistent_index += 30;
     newer.last_index += 30;

@@ -145,8 +145,8 @@ Status RefuseLosses(const std::vector<GivenUp>& losses) {
 void StateLosses(const std::vector<GivenUp>& losses, etcd::Plan& plan) {
   for (const GivenUp& given_up : losses) {
     const auto& [lost, notes] = given_up.cost;
-    for (const std::string& note : notes) {
-      if (!compat::Contains(plan.notes, Prose(note))) plan.AddNote(note);
+    for (const Prose& note : notes) {
+      if (!compat::Contains(plan.notes, note)) plan.AddNote(note);
     }
     std::vector<std::string>& lines = plan.facts.on_other_disks;
     if (lost.empty() || compat::Contains(lines, lost.front())) continue;

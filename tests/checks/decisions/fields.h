@@ -43,8 +43,8 @@ RESCUE_FIELDS(etcd::Copy, label, unreadable, cluster_id, member_id, member_name,
               entry_samples, origin, replaced_cluster, has_logged_writes, last_change, serves,
               is_running, followers, has_backend, consistent_index, revision, compact_revision,
               hash, keys, samples, bumps, unapplied_writes, differs_from, is_outvoted, repair_loss,
-              is_beyond_repair, learner, removed, alone, damage, corrupt_members, peer_urls,
-              partner_urls);
+              is_beyond_repair, learner, removed, alone, was_rescued, damage, corrupt_members,
+              peer_urls, partner_urls);
 
 RESCUE_FIELDS(causes::KeyHash, revision, compact_revision, hash);
 RESCUE_FIELDS(causes::ClusterState, alarms, db_size, version, needs_login);
