@@ -55,6 +55,13 @@ std::string Headline(const Plan& plan) {
   if (plan.loss.is_better_copy()) {
     return fmt::format("{} may have better data than the cluster of {}.", OwnName(plan), others);
   }
+  if (plan.loss.parting.has_same_backup &&
+      plan.loss.verdict().certainty == etcd::Certainty::kNone) {
+    return fmt::format(
+        "{} was restored separately, and has no object that the cluster of {} lacks. It can "
+        "rejoin.",
+        OwnName(plan), others);
+  }
   if (plan.loss.follows_restore()) {
     return fmt::format("{} can join the restored cluster of {}.", OwnName(plan), others);
   }

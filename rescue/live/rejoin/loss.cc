@@ -67,8 +67,9 @@ Loss WeighLoss(const etcd::Copy& member, const etcd::Copy& cluster, bool has_sam
   } else if (!etcd::HaveSameHash(member, cluster).is_yes()) {
     loss.gap = "the database cannot be read";
   }
-  const bool lacks_database =
-      !loss.gap.empty() && (!member.keys || member.keys->is_corrupt || !member.has_backend);
+  // An etcd that finds no database creates an empty one, which its WAL does not continue.
+  const bool lacks_database = !loss.gap.empty() && (!member.keys || member.keys->is_corrupt ||
+                                                    member.is_log_intact || member.revision <= 1);
   etcd::OwnPart& own = loss.parting.first;
   if (lacks_database && !has_same_ids) {
     own.gap = Gap::kMayHideLoss;
@@ -115,6 +116,11 @@ Error RefuseLoss(const Loss& loss, Steps to_keep) {
     error.hint =
         "the cluster seems to have been restored from a backup. To complete the restore, run this "
         "command in a terminal without --yes, or add --accept-loss (the old data is kept)";
+  }
+  if (loss.is_only_in_wal) {
+    error.hint =
+        "those writes are only in this member's WAL. To keep them, repair this member with a "
+        "backup; otherwise add --accept-loss (the old data is kept)";
   }
   if (!loss.is_better_copy()) return error;
   error.hint =

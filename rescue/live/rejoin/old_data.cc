@@ -3,6 +3,7 @@
 #include "rescue/common/base/side_by_side.h"
 #include "rescue/etcd/compare/read_keys.h"
 #include "rescue/etcd/inspect/identity.h"
+#include "rescue/etcd/inspect/online_inspection.h"
 #include "rescue/live/cluster/running_member.h"
 #include "rescue/live/rejoin/member_files.h"
 #include "rescue/live/rejoin/plan.h"
@@ -137,8 +138,14 @@ Result<etcd::Findings> InspectBesideEtcd(const FileView& files,
 
 // Stale pages and flipped bits look like writes that the cluster lacks. Only the slow, full
 // inspection and the WAL tell them apart. Returns that inspection, unless the keys cannot be read.
-std::optional<etcd::Findings> RuleOutCorruption(const OldData& data, etcd::Copy& member) {
+std::optional<etcd::Findings> RuleOutCorruption(const OldData& data, bool is_running,
+                                                etcd::Copy& member) {
   auto checked = InspectBesideEtcd(*data.files);
+  // A commit during that inspection looks like corruption, which would excuse the member's own keys.
+  if (is_running && checked && !checked->recovery.cause.empty()) {
+    const auto online = etcd::CheckBesideEtcd(*data.files, *data.findings);
+    if (!online || online->damage.empty()) checked = *data.findings;
+  }
   const auto keys = checked ? etcd::ReadKeys(*data.files, *checked) : nullptr;
   if (!keys) return std::nullopt;
   etcd::MarkUnloggedValues(*data.files, *checked, *keys);
@@ -159,13 +166,24 @@ bool HasReadOwnWrites(const etcd::Findings& checked, const etcd::Copy& member, c
   });
 }
 
-void TakeLossInWal(etcd::KeyLoss in_wal, Loss& loss) {
-  loss.parting.first.gap = Gap::kHarmless;
-  loss.is_wal_compared = true;
-  if (in_wal.missing.count <= loss.keys().missing.count) return;
+// Whether the cluster's history, unless it is compacted, shows that it never had a missing object.
+bool HasNeverHad(const LossInWal& in_wal, const etcd::Copy& cluster, const std::string& endpoint,
+                 EtcdClient& client) {
+  if (in_wal.keys.missing.names.empty()) return false;
+  const auto then = client.GetKey(endpoint, in_wal.keys.missing.names.front().name,
+                                  std::min(in_wal.last_revision, cluster.revision));
+  return then && then->modified == 0;
+}
+
+void TakeLossInWal(LossInWal in_wal, Loss& loss) {
+  etcd::OwnPart& own = loss.parting.first;
+  own.gap = Gap::kHarmless;
+  loss.is_wal_compared = loss.parting.has_common_past = true;
+  if (in_wal.is_ahead) in_wal.keys.missing.uncertain = 0;
+  if (in_wal.keys.certain() == 0 && in_wal.keys.missing.count <= loss.keys().missing.count) return;
   loss.is_only_in_wal = true;
-  loss.parting.first.keys = std::move(in_wal);
-  loss.parting.first.may_be_earlier = !loss.parting.differs;
+  own.keys = std::move(in_wal.keys);
+  own.may_be_earlier = !loss.parting.differs;
 }
 
 Result<Loss> CompareCopies(const OldData& data, const LocalMember& local, const Cluster& cluster,
@@ -193,7 +211,7 @@ Result<Loss> CompareCopies(const OldData& data, const LocalMember& local, const 
   const bool may_be_corrupt =
       loss.verdict().lost_objects > 0 && (has_same_ids || loss.parting.differs);
   const auto checked = may_be_corrupt || loss.parting.first.gap == Gap::kMayHideLoss
-                           ? RuleOutCorruption(data, member)
+                           ? RuleOutCorruption(data, local.is_running, member)
                            : std::nullopt;
   if (checked) {
     // A running etcd has gone on writing.
@@ -209,13 +227,16 @@ Result<Loss> CompareCopies(const OldData& data, const LocalMember& local, const 
       return loss;
     }
   }
-  if (has_same_ids || loss.gap.empty() || loss.verdict().lost_objects > 0 || !data.findings->log ||
-      local.is_alone) {
+  if (loss.parting.first.gap != Gap::kMayHideLoss || loss.verdict().lost_objects > 0 ||
+      !member.is_log_intact || local.is_alone) {
     return loss;
   }
   if (!theirs.keys) RETURN_IF_ERROR(live::AskKeys(client, endpoint, {}, theirs));
-  if (auto in_wal = FindLossInWal(*data.files, *data.findings->log, *theirs.keys))
-    TakeLossInWal(*std::move(in_wal), loss);
+  auto in_wal = FindLossInWal(*data.files, *data.findings->log, *theirs.keys);
+  if (!in_wal) return loss;
+  in_wal->is_ahead = in_wal->is_ahead || member.commit > theirs.last_index ||
+                     HasNeverHad(*in_wal, theirs, endpoint, client);
+  TakeLossInWal(*std::move(in_wal), loss);
   return loss;
 }
 

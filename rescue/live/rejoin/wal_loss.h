@@ -6,10 +6,17 @@
 
 namespace rescue::rejoin {
 
+struct LossInWal {
+  etcd::KeyLoss keys;
+  bool is_ahead = false;  // The cluster provably lacks one of the writes, if only a heartbeat.
+  // If the cluster has had all of them, it had them by this revision.
+  std::uint64_t last_revision = 0;
+};
+
 // A WAL has no revisions, but a value that the cluster still has marks their common past. Returns
-// the keys that were written after the last such value, and that the cluster may have deleted.
-// Returns nullopt if there is no such value, or if the cluster cannot have applied a later request.
-std::optional<etcd::KeyLoss> FindLossInWal(const FileView& data, const raftlog::Log& log,
-                                           const etcd::KeyIndex& cluster);
+// what was written after the last such value. Returns nullopt if there is no such value, or if the
+// effect of a later request is unknown.
+std::optional<LossInWal> FindLossInWal(const FileView& data, const raftlog::Log& log,
+                                       const etcd::KeyIndex& cluster);
 
 }  // namespace rescue::rejoin

@@ -15,6 +15,7 @@ import subprocess
 import rejoin_access
 import rejoin_checks
 import rejoin_diverged
+import rejoin_loss
 import rejoin_meanwhile
 from alarms import set_alarm
 from bench import check, folder, versions
@@ -452,6 +453,9 @@ def groups():
         group("corrupt-page-on-voter", rejoin_diverged.corrupt_page_on_voter,
               among=[each for each in versions.all_versions() if not each.startswith("3.4")]),
         group("other-compaction", rejoin_diverged.lacks_only_a_compaction),
+        group("late-without-database", rejoin_loss.late_without_database),
+        group("diverged-and-stopped", rejoin_loss.diverged_and_stopped),
+        group("same-snapshot", rejoin_loss.same_snapshot),
         group("lag-behind-tls", rejoin_access.lag_behind_tls),
         group("names-below-host", rejoin_access.names_below_host),
         group("addresses-for-names", addresses_for_names)]
