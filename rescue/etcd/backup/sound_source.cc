@@ -50,6 +50,19 @@ Result<std::set<std::string>> FindCorruptValues(const Source& source, const Read
   return keys;
 }
 
+Result<Source> SkipDamagedSnapshot(Source source) {
+  // Plain snapshots have no deltas, so an older one cannot reach the same revision.
+  if (source.damage.is_fatal && !source.in_store) source.target = 0;
+  StoreObject damaged;
+  damaged.path = source.base_path;
+  ASSIGN_OR_RETURN(Source older, Avoid(source, damaged, {}));
+  older.avoided.back() =
+      fmt::format("skipped {}, which is corrupt: {}", source.base_path, source.damage.evidence);
+  return older;
+}
+
+}  // namespace
+
 Result<SnapshotDamage> FindDamage(const FileView& data, const etcd::Findings& old,
                                   const Source& source) {
   const auto open = [&] { return OpenPlainBase(source); };
@@ -76,19 +89,6 @@ Result<SnapshotDamage> FindDamage(const FileView& data, const etcd::Findings& ol
     damage.evidence = found.mismatches.front().reason;
   return damage;
 }
-
-Result<Source> SkipDamagedSnapshot(Source source) {
-  // Plain snapshots have no deltas, so an older one cannot reach the same revision.
-  if (source.damage.is_fatal && !source.in_store) source.target = 0;
-  StoreObject damaged;
-  damaged.path = source.base_path;
-  ASSIGN_OR_RETURN(Source older, Avoid(source, damaged, {}));
-  older.avoided.back() =
-      fmt::format("skipped {}, which is corrupt: {}", source.base_path, source.damage.evidence);
-  return older;
-}
-
-}  // namespace
 
 Result<Source> FindSoundSource(const FileView& data, const etcd::Findings& old, Source source) {
   const bool has_choice = source.store && Fulls(*source.store).size() > 1;

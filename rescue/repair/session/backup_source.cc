@@ -63,14 +63,17 @@ struct MergeRank {
   auto operator<=>(const MergeRank&) const = default;
 };
 
-// Whether the snapshot of this merge may have copied the member's damage.
-bool MayOlderSnapshotHelp(const etcd::Recovery& recovery) {
-  const auto& use = recovery.supplement;
-  const etcd::DatabaseLoss& loss = recovery.loss;
-  if (!use) return false;
-  if (loss.none()) return recovery.cause.empty();
-  return use->taken.empty() || loss.keys.CountCertain() > 0 ||
-         (loss.has_gaps && use->is_incomplete);
+// An older snapshot has nothing that an undamaged later one of the same history lacks.
+bool MayOlderSnapshotHelp(const FileView& data, const etcd::Findings& merged,
+                          const backup::Source& source) {
+  const auto& use = merged.recovery.supplement;
+  const etcd::DatabaseLoss& loss = merged.recovery.loss;
+  if (!use || (loss.none() && !merged.recovery.cause.empty())) return false;
+  if (loss.has_gaps && use->is_incomplete) return true;
+  if (!loss.none() && !use->taken.empty() && loss.keys.CountCertain() == 0) return false;
+  if (use->proven_until == 0 || use->conflicts > 0) return true;
+  const auto damage = backup::FindDamage(data, merged, source);
+  return !damage || !damage->evidence.empty();
 }
 
 etcd::Supplement SupplementOf(const backup::Source& source) {
@@ -249,21 +252,23 @@ Result<etcd::Findings> InspectWithBackup(const FileView& data, etcd::InspectOpti
     return findings;
   };
   Result<etcd::Findings> best = inspect(source);
-  const auto is_settled = [&] {
-    return best ? !MayOlderSnapshotHelp(best->recovery) : IsReadError(best.error());
-  };
-  if (!source.store || is_settled()) return best;
+  if (!source.store) return best;
   std::vector<backup::StoreObject> older = backup::Fulls(*source.store);
   std::erase_if(older, [&](const auto& full) { return full.path == source.base_path; });
+  if (older.empty() ||
+      (best ? !MayOlderSnapshotHelp(data, *best, source) : IsReadError(best.error())))
+    return best;
   const std::size_t count = std::min(older.size(), backup::kMaxSnapshotsTried - 1);
   Activity activity("searching the older snapshots", count);
   for (const backup::StoreObject& full : std::span(older).first(count)) {
-    auto findings = compat::AndThen(backup::StartingFrom(source, full), inspect);
+    const auto chain = backup::StartingFrom(source, full);
+    auto findings = compat::AndThen(chain, inspect);
     activity.Advance();
     if (!findings || !findings->recovery.supplement) continue;
+    const bool is_settled = !MayOlderSnapshotHelp(data, *findings, *chain);
     if (!best || MergeRank(findings->recovery) < MergeRank(best->recovery))
       best = std::move(findings);
-    if (is_settled()) return best;
+    if (is_settled) return best;
   }
   if (best && count < older.size()) best->recovery.supplement->search_limit = count + 1;
   return best;
