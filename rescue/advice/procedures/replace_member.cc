@@ -86,7 +86,8 @@ Steps JoinSteps(const node::Node& host, const raftlog::Member& survivor,
   } else {
     steps.push_back(
         {.sentence = fmt::format("for a new machine, `etcd-rescue next` shows the commands for {}",
-                                 host.kind->name)});
+                                 host.kind->name),
+         .action = Action::kNext});
   }
   return steps;
 }

@@ -33,7 +33,7 @@ std::string PlaceInJson(const StepPlace& place) {
 std::string_view Name(Action action) {
   return WordFor(action, {"other", "nothing", "look", "wait", "start", "stop", "restart",
                           "remove-member", "replace-member", "confirm", "diagnose", "compare",
-                          "plan", "apply", "restore", "rejoin", "undo"});
+                          "plan", "apply", "restore", "rejoin", "undo", "next"});
 }
 
 std::string_view Name(Destroys destroys) {

@@ -53,6 +53,7 @@ enum class Action {
   kRestore,  // apply --from
   kRejoin,
   kUndo,
+  kNext,
 };
 std::string_view Name(Action action);
 

@@ -237,8 +237,6 @@ void ChooseBumpForSidecar(const Source& source, bool recommend, RestorePlan& res
 void ExplainBackup(const etcd::PlanOptions& options, etcd::Plan& plan) {
   plan.database.lists_again = options.bump() > 0 && (options.mark_compacted || options.compact);
   plan.database.misleads_clients = !plan.database.lists_again;
-  plan.AddNote(
-      "the cluster gets new IDs, so the old members cannot rejoin with their existing data");
 }
 
 }  // namespace

@@ -65,13 +65,6 @@ Result<Chain> Choose(const Source& source, const Store& store) {
 
 // What else lies there, of a folder of snapshots.
 Status NoteOthers(const std::vector<PassedOver>& unlisted, const Chain& chain, Source& source) {
-  const auto count = std::ranges::count(source.store->objects, ObjectKind::kFull,
-                                        [](const auto& object) { return object.name.kind; });
-  if (chain.full.is_loose && count > 1) {
-    source.notes.push_back(
-        fmt::format("{} has the latest data among the {} found", chain.full.path,
-                    Plural(count, "# snapshot that was", "# snapshots that were")));
-  }
   std::vector<PassedOver> passed_over = chain.passed_over;
   if (chain.full.is_loose) std::ranges::copy(unlisted, std::back_inserter(passed_over));
   for (const auto& [object, reason] : passed_over) {

@@ -56,8 +56,6 @@ class Conversation {
   Status SavePlan() const;
 
   void Show(const Status& status, Console& out) const;
-  std::vector<report::AnswerLine> Fitted(const std::vector<report::AnswerLine>& plan,
-                                         bool is_followed) const;
   report::NextCommands CommandsForThisPlan() const;
   Status Ask() const;
 
@@ -262,20 +260,12 @@ void Conversation::Show(const Status& status, Console& out) const {
                                     FormatOptions("--secret", words_.places.secrets)),
                         true});
     }
-    const bool is_plan = outcome_.plan && !outcome_.applied;
-    out.Answer(is_plan ? Fitted(answer, command_ != session::Command::kPlan) : answer);
+    out.Answer(answer);
     if (outcome_.plan) SayWorstCases(*request_, out);
   }
   if (!words_.places.verbose) return;
   const bool has_failed = !status && report::WritesData(command_);
   out.Lines(report::ToText(has_failed ? report::AfterFailure(outcome_) : outcome_));
-}
-
-// A plan may be followed by the prompt, or by the command that confirms it.
-std::vector<report::AnswerLine> Conversation::Fitted(const std::vector<report::AnswerLine>& plan,
-                                                     bool is_followed) const {
-  constexpr std::size_t kFollowingRows = 4;
-  return words_.places.verbose ? plan : report::FitOnScreen(plan, is_followed ? kFollowingRows : 0);
 }
 
 // A recommended strategy ignores the typed options of other strategies, which apply would refuse.
@@ -337,7 +327,7 @@ int Conversation::EndWithRefusal(const Error& error) {
     session::Outcome planned = *commands.front().planned;
     planned.diagnosis = outcome_.diagnosis;
     return answer([&](Console& out) {
-      out.Answer(Fitted(report::Answer(command_, planned), /*is_followed=*/true));
+      out.Answer(report::Answer(command_, planned));
       if (words_.places.verbose) out.Lines(report::ToText(planned));
       talk_.Answer(LinesForConsent(refused, commands.front()));
     });

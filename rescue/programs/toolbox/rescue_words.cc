@@ -63,8 +63,10 @@ void NameInFull(session::Request& request) {
 }  // namespace
 
 report::NextCommands CommandsForSameData(const Typed& typed, const std::vector<std::string>& line) {
-  return {Repeat(typed, line, "plan"), Repeat(typed, line, "apply"), Repeat(typed, line, "undo"),
-          Repeat(typed, line, "report"), Repeat(typed, line, "next")};
+  return {
+      Repeat(typed, line, "plan"), Repeat(typed, line, "apply"),
+      Repeat(typed, line, "undo"), Repeat(typed, line, "report"),
+      Repeat(typed, line, "next"), "etcd-rescue plan" + RepeatArguments(typed, line, "diagnose")};
 }
 
 std::string WordsForSameData(const Typed& typed, const std::vector<std::string>& line) {

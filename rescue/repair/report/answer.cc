@@ -4,10 +4,9 @@
 #include <ctime>
 #include <ranges>
 
-#include "rescue/advice/node/node_commands.h"
 #include "rescue/advice/procedures/steps.h"
 #include "rescue/etcd/inspect/diagnosis.h"
-#include "rescue/repair/report/compaction_text.h"
+#include "rescue/repair/report/cautions.h"
 #include "rescue/repair/report/diagnosis_text.h"
 #include "rescue/repair/report/next_steps.h"
 #include "rescue/repair/report/plan_summary.h"
@@ -57,32 +56,6 @@ void SayPreparation(const Outcome& outcome, bool is_written, Lines& lines) {
                     std::back_inserter(lines));
 }
 
-void SayRefusal(const Outcome& outcome, Lines& lines) {
-  if (const auto& compaction = outcome.plan->database.compaction) {
-    lines.push_back({"database", DescribeCompaction(*compaction)});
-    // After an apply, this is one of the numbered steps.
-    if (!outcome.applied) SaySteps("WARNING", QuotaStep(outcome), lines);
-  }
-  if (!IsFull(outcome)) return;
-  lines.push_back(
-      {"WARNING", outcome.plan->database.refuses_writes
-                      ? "etcd will refuse every write until space is freed (alarm NOSPACE)"
-                      : "the database is full: etcd will refuse writes until space is freed"});
-}
-
-// Whoever sets things right on this kind of node would undo the rescue.
-void SayWhoUndoesIt(const Outcome& outcome, Lines& lines) {
-  node::Node host = outcome.host;
-  if (host.kind->procedures.undone_by.empty()) return;
-  // An emptied volume has no member list.
-  node::TakePeerUrls(host, outcome.plan->cluster.survivor.peer_urls);
-  lines.push_back({"caution", std::string(host.kind->procedures.undone_by)});
-  const node::NodeCommand hold_back = procedures::HoldBack(host, outcome.plan->cluster.removed);
-  if (hold_back.empty()) return;
-  lines.push_back({"first", hold_back.shell, true});
-  for (const StepLine& line : Render(hold_back.lookups)) lines.push_back(StepAnswer("", line.text));
-}
-
 // Whoever comes back after a rescue, or takes over from somebody, has to go on with it.
 void SayFormer(const Outcome& outcome, const NextCommands& next, Lines& lines) {
   if (!outcome.former) return;
@@ -93,44 +66,10 @@ void SayFormer(const Outcome& outcome, const NextCommands& next, Lines& lines) {
   SayNumberedSteps(UpToUnsafeBoot(outcome, steps), lines);
 }
 
-// Says what apply does with the etcd that is running.
-void SayRunning(const Outcome& outcome, Lines& lines) {
-  if (outcome.running.empty()) return;
-  const auto say = [&](std::string_view text) {
-    lines.push_back({"running", fmt::format("{}: {}", outcome.running, text)});
-  };
-  const node::Layout* const layout = outcome.node ? &outcome.node->layout : nullptr;
-  if (layout != nullptr && layout->host.moved_manifest.is_known()) {
-    return say(
-        fmt::format("etcd's manifest was moved to {}, but kubelet has not stopped etcd; apply "
-                    "kills etcd with SIGKILL",
-                    Printable(layout->host.moved_manifest.value, 200)));
-  }
-  const node::NodeCommand stop = node::StopCommand(outcome.host);
-  if (!CanTakeOver(*outcome.plan)) {
-    say("stop it first, because it would not notice the new WAL");
-    if (!stop.empty()) lines.push_back({"", stop.shell, true});
-  } else if (!outcome.host.save_first.empty()) {
-    say("apply kills it, which may delete the data, so copy that first:");
-    lines.push_back({"", outcome.host.save_first, true});
-    return;
-  } else if (outcome.supervision.restarts.is_no()) {
-    return say("apply kills etcd with SIGKILL; nothing restarts etcd, so start it afterwards");
-  } else {
-    say(outcome.supervision.restarts.is_yes()
-            ? "apply kills it with SIGKILL, and it restarts"
-            : "apply kills it with SIGKILL; whether anything restarts it is unknown");
-    lines.push_back(StepAnswer("", Offer("to keep undo possible, stop it first{}{}",
-                                         stop.empty() ? "" : ": ", AsCommand(stop.shell))));
-  }
-  for (const StepLine& line : Render(stop.lookups)) lines.push_back(StepAnswer("", line.text));
-}
-
 void SayCause(const Outcome& outcome, Lines& lines) {
   if (!outcome.diagnosis) return;
   lines.push_back(
       {outcome.diagnosis->is_healthy() ? "state" : "cause", outcome.diagnosis->first().summary});
-  lines.back().need = AnswerLine::Need::kUseful;
 }
 
 // Whether a member that needs no rescue has other trouble. After a rescue etcd is stopped, and the
@@ -143,8 +82,7 @@ bool HasOtherTrouble(const Outcome& outcome) {
 }
 
 // What only the operator can know about the other members. apply asks it at its prompt.
-void SayDoubts(const causes::ApplyPermit& members, Lines& lines) {
-  if (!members.caution.empty()) lines.push_back({"caution", members.caution});
+void SayQuestion(const causes::ApplyPermit& members, Lines& lines) {
   if (members.question.empty()) return;
   const bool were_asked = members.were_all_asked && !members.not_responding.empty();
   lines.push_back(
@@ -155,55 +93,59 @@ void SayDoubts(const causes::ApplyPermit& members, Lines& lines) {
                 : "")});
 }
 
-// Returns the repair with records of the backup, if it ranks above the planned restore.
-const etcd::WayOut* FindBetterMerge(const Outcome& outcome) {
-  const bool is_best =
-      !outcome.ways_out.empty() && outcome.ways_out.front().kind == etcd::WayOut::Kind::kMerge;
-  return is_best ? outcome.ways_out.data() : nullptr;
+// Returns the first way of the ranking, unless the planned restore is that, or loses nothing either.
+const etcd::WayOut* FindBetterWay(const Outcome& outcome) {
+  if (outcome.ways_out.empty()) return nullptr;
+  const etcd::WayOut& first = outcome.ways_out.front();
+  const auto has_wrong = [](const etcd::WayOut& way) { return way.wrong && way.wrong->count > 0; };
+  const bool is_tie = first.kind == etcd::WayOut::Kind::kRepair &&
+                      outcome.plan->facts.loss.none() &&
+                      std::ranges::none_of(outcome.ways_out, has_wrong);
+  return first.kind == etcd::WayOut::Kind::kRestore || is_tie ? nullptr : &first;
 }
 
 // The first line of a plan, after the member's name.
 std::string DescribeVerdict(const Outcome& outcome) {
   const etcd::Plan& plan = *outcome.plan;
-  if (const etcd::WayOut* const merge = FindBetterMerge(outcome)) {
-    return merge->is_best ? " can be restored, but a repair with the same backup loses less."
-                          : " can be restored or repaired, and each way loses something else.";
+  if (const etcd::WayOut* const way = FindBetterWay(outcome)) {
+    if (!way->is_best) return " can be restored or repaired, and each way loses something else.";
+    return way->kind == etcd::WayOut::Kind::kMerge
+               ? " can be restored, but a repair with the same backup loses less."
+               : " can be restored, but keeping its own data loses less.";
   }
-  const auto& ways = outcome.ways_out;
-  if (ways.size() > 1 && ways[0].kind == etcd::WayOut::Kind::kRepair && ways[0].wrong &&
-      ways.back().wrong && ways[0].wrong->count < ways.back().wrong->count)
-    return " can be restored, but a repair without the backup loses less.";
-  return fmt::format(" can be {} as a single-member cluster{}.",
+  const bool was_alone = plan.cluster.removed.empty() && HadOnlyOneMember(outcome);
+  return fmt::format(" can be {}{}{}.",
                      plan.database.compaction ? "compacted and run" : "recovered",
+                     was_alone ? "" : " as a single-member cluster",
                      plan.facts.loses_data()        ? ", but some data is lost"
                      : plan.facts.may_return_keys() ? ", but deleted keys may return"
                                                     : "");
 }
 
-void OfferMerge(const etcd::WayOut& way, const std::string& apply, Lines& lines) {
+// Beside a restore that loses something. If it ranks first and has anything to do, it is the next step.
+void OfferRepair(const Outcome& outcome, const NextCommands& next, Lines& lines) {
+  const auto way =
+      std::ranges::find(outcome.ways_out, etcd::WayOut::Kind::kRepair, &etcd::WayOut::kind);
+  const bool is_first = FindBetterWay(outcome) != nullptr;
+  if (way == outcome.ways_out.end() || (!is_first && outcome.plan->facts.loss.none())) return;
+  lines.push_back({"otherwise", Offer("recovering this member[ (omit <--from>)] loses {}",
+                                      etcd::SummarizeLoss(*way))});
+  if (!is_first || next.apply.empty()) return;
+  const etcd::Copy member =
+      outcome.findings ? etcd::Summarize(*outcome.findings, "") : etcd::Copy();
+  if (!member.alone || !member.damage.empty()) lines.push_back({"next", next.repair, true});
+}
+
+void OfferMerge(const etcd::WayOut& way, const NextCommands& next, Lines& lines) {
   lines.push_back(
       {way.is_best ? "better" : "or",
        Offer("repair this member, and take only what it lacks from {}[ (<--merge>)]", way.source),
        false, AnswerLine::Weight::kStrong});
-  for (const Prose& kept : etcd::DescribeFacts(way.facts).kept)
-    lines.push_back({.label = "kept", .text = kept, .need = AnswerLine::Need::kUseful});
+  List(lines, "kept", etcd::DescribeFacts(way.facts).kept);
   // Its own plan names the keys that may return, before it asks for consent.
   if (way.loses_own_writes() || !way.only_in_backups.empty())
     lines.push_back({"it loses", etcd::SummarizeLoss(way)});
-  if (!apply.empty()) lines.push_back({way.is_best ? "next" : "repair", apply + " --merge", true});
-}
-
-void SayWarnings(const Outcome& outcome, const std::vector<Prose>& warnings, Lines& lines) {
-  using enum AnswerLine::Need;
-  List(lines, "warning", warnings);
-  for (AnswerLine& line : std::span(lines).last(warnings.size())) {
-    if (compat::Contains(outcome.lasting_warnings, line.text) ||
-        compat::Contains(outcome.plan->lasting_warnings, line.text))
-      continue;
-    const bool is_for_worse_way = FindBetterMerge(outcome) != nullptr;
-    line.need =
-        is_for_worse_way || compat::Contains(outcome.plan->notes, line.text) ? kDetail : kUseful;
-  }
+  if (!next.apply.empty()) lines.push_back({"next", next.apply + " --merge", true});
 }
 
 void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& next, Lines& lines) {
@@ -231,7 +173,7 @@ void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& nex
     List(lines, "lost", etcd::DescribeFacts(plan.facts).lost);
     List(lines, "warning", plan.warnings);
     SayCause(outcome, lines);
-    SayRefusal(outcome, lines);
+    SayQuota(outcome, lines);
     if (outcome.disk) SaySteps("WARNING", outcome.full_disk, lines);
     if (prepares || is_unsafe) SayBoot(outcome, lines);
     if (command != Command::kPlan || next.apply.empty() ||
@@ -242,25 +184,19 @@ void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& nex
     return;
   }
   lines.push_back({"", survivor + DescribeVerdict(outcome)});
-  const etcd::WayOut* const merge = FindBetterMerge(outcome);
-  std::vector<Prose> warnings = plan.warnings;
-  for (const std::string& line : plan.facts.left_behind) std::erase(warnings, line);
-  // The question covers members that were asked and did not respond.
-  const causes::ApplyPermit& members = outcome.members;
-  const bool is_urgent = members.is_member_running || !members.were_all_asked;
-  if (std::erase(warnings, members.warning) > 0 && is_urgent) {
-    lines.push_back({"warning", members.warning});
+  const etcd::WayOut* const better = FindBetterWay(outcome);
+  Lines cautions = CautionsOfPlan(outcome);
+  if (!cautions.empty() && cautions.front().text == outcome.members.warning) {
+    lines.push_back(cautions.front());
+    cautions.erase(cautions.begin());
   }
   SayCause(outcome, lines);
-  SayRefusal(outcome, lines);
-  SaySteps("WARNING", outcome.full_disk, lines);
   std::ranges::move(PlanSummary(outcome), std::back_inserter(lines));
+  if (better == nullptr) OfferRepair(outcome, next, lines);
   SayPreparation(outcome, /*is_written=*/false, lines);
-  SayWarnings(outcome, warnings, lines);
+  std::ranges::move(cautions, std::back_inserter(lines));
   SayBoot(outcome, lines);
-  SayDoubts(members, lines);
-  SayWhoUndoesIt(outcome, lines);
-  SayRunning(outcome, lines);
+  SayQuestion(outcome.members, lines);
   if (outcome.disk && outcome.disk->found.unwritable) {
     lines.push_back({"WARNING", outcome.disk->found.unwritable->message});
     lines.push_back({"first", outcome.disk->found.unwritable->hint});
@@ -269,64 +205,41 @@ void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& nex
     lines.push_back(
         {"note", Offer("apply would refuse now ({}): {}", refusal->code, refusal->hint)});
   } else if (command == Command::kPlan && !next.apply.empty()) {
-    lines.push_back({merge != nullptr ? "restore" : NextLabel(outcome.options),
+    lines.push_back({better != nullptr ? "restore" : NextLabel(outcome.options),
                      next.apply + AddedFlags(outcome), true});
   }
-  if (merge != nullptr)
-    OfferMerge(*merge, command == Command::kPlan && !outcome.apply_refusal ? next.apply : "",
-               lines);
-}
-
-// More than half of the former members serve without this one, as long as it does not tell them
-// that they were removed.
-void SayOthers(const Outcome& outcome, Lines& lines) {
-  if (outcome.ended_at == 0 || outcome.plan->cluster.removed.size() < 2) return;
-  const std::string when =
-      outcome.leads == true ? fmt::format("between {} and {}", FormatTime(outcome.ended_at, "%T"),
-                                          FormatTime(outcome.started_at, "%T UTC"))
-                            : FormatTime(outcome.ended_at, "since %T UTC");
-  lines.push_back(
-      {"note",
-       fmt::format(
-           "etcd was down on this node {}: if {} {}", when,
-           causes::NamesOf(outcome.plan->cluster.removed),
-           Plural(
-               outcome.plan->cluster.removed.size(),
-               "was running then, the writes that it acknowledged are only on its disk",
-               "were running then, the writes that they acknowledged are only on their disks"))});
+  if (better == nullptr) return;
+  const NextCommands shown =
+      command == Command::kPlan && !outcome.apply_refusal ? next : NextCommands();
+  better->kind == etcd::WayOut::Kind::kMerge ? OfferMerge(*better, shown, lines)
+                                             : OfferRepair(outcome, shown, lines);
 }
 
 void AnswerApply(const Outcome& outcome, const NextCommands& next, Lines& lines) {
   lines.push_back({"", SurvivorOf(outcome) + " is now a single-member cluster."});
   lines.push_back({"checked", fmt::format("the changes were written and verified{}",
                                           outcome.leads == true ? "; etcd is running again" : "")});
-  SayRefusal(outcome, lines);
+  SayQuota(outcome, lines);
   std::ranges::move(PromiseLines(outcome), std::back_inserter(lines));
   SayPreparation(outcome, /*is_written=*/true, lines);
-  if (const etcd::WayOut* const merge = FindBetterMerge(outcome);
-      merge != nullptr && merge->is_best && !outcome.was_shown) {
+  if (const etcd::WayOut* const merge = FindBetterWay(outcome);
+      merge != nullptr && merge->kind == etcd::WayOut::Kind::kMerge && merge->is_best &&
+      !outcome.was_shown) {
     lines.push_back({"better", Offer("undo this restore, and repair the member with the same "
                                      "backup[ (<--merge>)]. That loses {}",
                                      etcd::SummarizeLoss(*merge))});
   }
-  // Before the steps: without the old keys an API server would start, and read no Secret.
-  if (outcome.built) List(lines, "warning", outcome.built->notes);
-  List(lines, "warning", outcome.lasting_warnings);
-  SayOthers(outcome, lines);
+  std::ranges::move(CautionsOfResult(outcome), std::back_inserter(lines));
   SayBoot(outcome, lines);
   // What etcd has written since is not taken back.
   if (!next.undo.empty() && outcome.leads != true) lines.push_back({"undo", next.undo, true});
-  SayNumberedSteps(UpToUnsafeBoot(outcome, NextSteps(outcome)), lines);
+  const std::vector<Steps> steps = UpToUnsafeBoot(outcome, NextSteps(outcome));
+  SayNumberedSteps(steps, lines);
   if (std::string fetch = FetchCommand(outcome); !fetch.empty())
     lines.push_back({"fetch", std::move(fetch), true});
   // Of a disk, the node that gets it back may not have this program.
-  if (!next.way.empty() && !outcome.disk) lines.push_back({"later", next.way, true});
-  if (outcome.closed && !outcome.closed->used_by.empty()) {
-    lines.push_back(
-        {"note",
-         "everything is written, but do not detach the disk while another program is using it: " +
-             outcome.closed->used_by});
-  }
+  const bool is_named = compat::Contains(steps | std::views::join, Action::kNext, &Step::action);
+  if (!next.way.empty() && !outcome.disk && !is_named) lines.push_back({"later", next.way, true});
   // A rescue machine's screen is gone when the node starts.
   if (outcome.closed) {
     lines.push_back(

@@ -14,7 +14,8 @@ struct NextCommands {
   std::string apply;
   std::string undo;
   std::string report;
-  std::string way;  // "etcd-rescue next /var/lib/etcd"
+  std::string way;          // "etcd-rescue next /var/lib/etcd"
+  std::string repair = {};  // `plan` for the member's own data, without the options of a backup
 };
 
 // Of a run that succeeded, or came as far as a plan.

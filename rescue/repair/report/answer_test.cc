@@ -275,6 +275,31 @@ TEST_CASE("MembersThatWereNotCheckedComeFirstInAPlan") {
   CHECK(lines.back().label == "question");
 }
 
+TEST_CASE("TheNextLineIsTheFirstWayOfTheRanking") {
+  using enum etcd::WayOut::Kind;
+  Outcome outcome = Applied();
+  outcome.applied.reset();
+  outcome.plan->edits.emplace_back(edit::Remove{"file"});
+  outcome.plan->facts.loss.writes = 40;
+  NextCommands next;
+  next.apply = "apply --from";
+  next.repair = "plan";
+  const auto next_line = [&](etcd::WayOut::Kind first, bool is_best) -> std::string {
+    outcome.ways_out = {{first, "", outcome.plan->facts},
+                        {first == kRestore ? kRepair : kRestore, "", outcome.plan->facts}};
+    outcome.ways_out.front().is_best = is_best;
+    const auto lines = Answer(Command::kPlan, outcome, next);
+    CHECK(compat::Contains(lines, Prose(next.apply), &AnswerLine::text));
+    const auto line = std::ranges::find(lines, "next", &AnswerLine::label);
+    return line == lines.end() ? "" : line->text.text();
+  };
+  for (const bool is_best : {true, false}) {
+    CHECK(next_line(kRestore, is_best) == "apply --from");
+    CHECK(next_line(kMerge, is_best) == "apply --from --merge");
+    CHECK(next_line(kRepair, is_best) == "plan");
+  }
+}
+
 TEST_CASE("ACommandThatAcceptsALossIsNeverNext") {
   Outcome outcome = Applied();
   outcome.applied.reset();

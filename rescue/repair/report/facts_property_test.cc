@@ -106,7 +106,7 @@ TEST_CASE("NoCombinationOfFactsContradictsItself") {
   std::mt19937 random(Catch::getSeed());
   for (const DrawnFacts& drawn : AllCombinationsOfFacts()) {
     const Outcome outcome = OutcomeWith(drawn, random);
-    const auto screen = FitOnScreen(report::Answer(Command::kPlan, outcome), /*reserved=*/4);
+    const auto screen = report::Answer(Command::kPlan, outcome);
     const auto details = Details(outcome);
     const auto document = etcd::ToJson(*outcome.plan);
     std::string text =
@@ -133,25 +133,23 @@ TEST_CASE("NoCombinationOfFactsContradictsItself") {
       REQUIRE(compat::Contains(details, "at risk", &AnswerLine::label));
       REQUIRE(document["lost"].dump().contains("cp-1 and cp-2 are at risk"));
     }
-    REQUIRE(ToText(screen).size() < 24);
+    REQUIRE(ToText(screen).size() < 24 + outcome.plan->warnings.size() - 4);  // 4 for the prompt
   }
 }
 
-TEST_CASE("ALongPlanDropsNotesFirstAndKeepsLastingWarnings") {
+TEST_CASE("APlanThatDoesNotFitTheScreenStillHasEveryWarning") {
   Outcome outcome;
   etcd::Plan& plan = outcome.plan.emplace(etcd::LosslessPlan());
   plan.edits = {edit::Remove{"file"}};
   plan.AddNote("a note");
   for (int i = 0; i < 30; ++i) plan.warnings.emplace_back(fmt::format("number {}", i));
   plan.AddLastingWarning("a lasting one");
-  NextCommands next;
-  next.apply = "etcd-rescue apply";
-  const auto rows = ToText(FitOnScreen(report::Answer(Command::kPlan, outcome, next), 0));
-  REQUIRE(rows.size() == 23);
-  CHECK(rows[5] == "warning   number 0");
-  CHECK(rows[20] == "          a lasting one");
-  CHECK(rows[21] == "more      16 warnings or details do not fit on the screen: add -v");
-  CHECK(rows[22] == "next      etcd-rescue apply");
+  for (const Command command : {Command::kPlan, Command::kApply}) {
+    const auto answer = report::Answer(command, outcome);
+    for (const Prose& warning : plan.warnings)
+      CHECK(std::ranges::count(answer, warning, &AnswerLine::text) == 1);
+    CHECK(compat::Contains(ToText(answer), "note      a note"));
+  }
 }
 
 static_assert(!std::is_default_constructible_v<etcd::Loss>);

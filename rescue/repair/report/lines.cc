@@ -56,37 +56,6 @@ std::vector<std::string> Format(const TextLines& lines, const Medium& medium) {
   return rows;
 }
 
-std::vector<AnswerLine> FitOnScreen(std::vector<AnswerLine> answer, std::size_t reserved) {
-  constexpr std::size_t kScreenRows = 23;  // The shell's prompt takes the last one.
-  std::vector<AnswerLine> whole = answer;
-  std::size_t hidden = 0;
-  const auto fits = [&] {
-    std::size_t rows = reserved + (hidden > 0 ? 1 : 0);
-    for (const std::string& row : Format(LayOut(answer), {kTextColumns}))
-      rows += (std::max<std::size_t>(row.size(), 1) + kTextColumns - 1) / kTextColumns;
-    return rows <= kScreenRows;
-  };
-  for (const auto need : {AnswerLine::Need::kDetail, AnswerLine::Need::kUseful}) {
-    for (auto line = answer.end(); line != answer.begin() && !fits();) {
-      if ((--line)->need != need) continue;
-      const std::string label = line->label;
-      line = answer.erase(line);
-      if (line != answer.end() && line->label.empty() && !line->text.empty()) line->label = label;
-      ++hidden;
-    }
-  }
-  reserved = 0;
-  if (!fits()) return whole;
-  if (hidden > 0) {
-    // The command to paste stays the last line.
-    const bool ends_with_command = answer.back().to_type && !answer.back().label.empty();
-    answer.insert(answer.end() - (ends_with_command ? 1 : 0),
-                  {"more", Plural(hidden, "# warning or detail does", "# warnings or details do") +
-                               " not fit on the screen: add -v"});
-  }
-  return answer;
-}
-
 TextLines LayOut(const std::vector<AnswerLine>& answer) {
   TextLines lines;
   std::size_t width = 0;  // The headline comes before the first label, and is not indented.

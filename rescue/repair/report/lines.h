@@ -14,7 +14,6 @@ struct AnswerLine {
   // What nobody may overlook. Something is lost, or wrong: it has a colour, too.
   enum class Weight { kUsual, kStrong, kBad } weight = Weight::kUsual;
   bool is_step = false;  // Scripts read one step from each line, so only a terminal wraps it.
-  enum class Need { kDetail, kUseful, kAlways } need = Need::kAlways;  // for FitOnScreen
 };
 
 // A line of output before it is formatted. Where it is wrapped, its rows align after the label.
@@ -47,11 +46,6 @@ struct Medium {
 // The formatter for all text outside the wizard. It escapes control characters, and wraps prose, but
 // never a command. In a file, an error or a row of a table stays on one line, where grep finds it.
 std::vector<std::string> Format(const TextLines& lines, const Medium& medium = {});
-
-// Leaves out lines until the answer fits on a screen of 80x24 with `reserved` further rows: first
-// details and then useful lines, each from the end. One line then says how many -v would add. An
-// answer that cannot fit anyway stays whole.
-std::vector<AnswerLine> FitOnScreen(std::vector<AnswerLine> answer, std::size_t reserved);
 
 // The layout of an answer.
 TextLines LayOut(const std::vector<AnswerLine>& answer);

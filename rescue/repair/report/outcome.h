@@ -120,6 +120,7 @@ struct Planned : Inspected {
   std::vector<raftlog::Member> missing_before;
   // Of a restore: the time and revision of the backup, and the recommended options that were added.
   std::optional<backup::Moment> backup;
+  std::string chosen_snapshot;  // of several in a directory: "etcd-2.db (newest of 2)"
   std::string added;
   bool may_lack_certificates = false;  // of the backup's K3s, RKE2 or k0s cluster
   std::string archive;                 // the backup's path, if it is a gzip file on the node

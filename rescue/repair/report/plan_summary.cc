@@ -1,6 +1,7 @@
 #include "rescue/repair/report/plan_summary.h"
 
 #include "rescue/advice/procedures/steps.h"
+#include "rescue/repair/report/next_steps.h"
 
 namespace rescue::report {
 namespace {
@@ -8,46 +9,25 @@ namespace {
 using Lines = std::vector<AnswerLine>;
 using Weight = AnswerLine::Weight;
 
-void AddBetterWay(const Outcome& outcome, Lines& lines) {
-  const auto repair =
-      std::ranges::find(outcome.ways_out, etcd::WayOut::Kind::kRepair, &etcd::WayOut::kind);
-  if (repair == outcome.ways_out.end() || outcome.plan->facts.loss.none()) return;
-  if (outcome.ways_out.front().kind == etcd::WayOut::Kind::kMerge) return;  // That one is offered.
-  lines.push_back(
-      {.label = "otherwise",
-       .text =
-           Offer("recovering this member[ (omit <--from>)] loses {}", etcd::SummarizeLoss(*repair)),
-       .need = repair->is_best ? AnswerLine::Need::kAlways : AnswerLine::Need::kUseful});
-}
-
 void AddChanges(const Outcome& outcome, Lines& lines) {
   const etcd::Plan& plan = *outcome.plan;
-  std::uint64_t bytes = 0;
-  for (const auto& edit : plan.edits) bytes += edit::BytesWritten(edit);
-  const std::string removes =
-      plan.cluster.removed.empty()
-          ? ""
-          : fmt::format("removes {}; ", causes::NamesOf(plan.cluster.removed, " and "));
-  // An etcd that is restarted at once writes to the data, which rules out an undo.
-  std::string text = fmt::format("{}writes {}{}", removes, FormatSize(bytes),
-                                 outcome.running.empty() ? ", which undo can roll back" : "");
-  if (plan.database.lists_again && plan.database.revision_after > plan.database.revision_before) {
-    const bool replays_writes =
-        plan.wal.tail_entries > 0 || plan.strategy == etcd::Strategy::kRebuild;
-    text += fmt::format("; bumps the revision to {}{} and compacts history, so that clients resync",
-                        plan.database.revision_after, replays_writes ? " or more" : "");
-  } else if (const std::uint64_t bump = outcome.options.bump();
-             bump > 0 &&
-             (outcome.backup || plan.database.revision_after > plan.database.revision_before)) {
-    text += fmt::format("; bumps the revision by {} {}", bump,
-                        plan.database.lists_again ? "and compacts history, so that clients resync"
-                                                  : "without compacting");
+  std::vector<std::string> changes;
+  if (!plan.cluster.removed.empty())
+    changes.push_back("removes " + causes::NamesOf(plan.cluster.removed, " and "));
+  const bool is_raised = plan.database.revision_after > plan.database.revision_before;
+  const std::uint64_t bump = outcome.options.bump();
+  if (plan.database.lists_again && (is_raised || (bump > 0 && outcome.backup))) {
+    changes.emplace_back("bumps the revision and compacts history, so that clients resync");
+  } else if (bump > 0 && (is_raised || outcome.backup)) {
+    changes.push_back(fmt::format("bumps the revision by {} without compacting", bump));
   } else if (plan.database.compaction) {
-    text += "; compacts history, so earlier revisions can no longer be read";
+    changes.emplace_back("compacts history, so earlier revisions can no longer be read");
   }
-  lines.push_back({"changes", std::move(text)});
-  if (!outcome.ways_out.empty() && outcome.ways_out.front().kind == etcd::WayOut::Kind::kMerge)
-    lines.back().need = AnswerLine::Need::kDetail;
+  // An etcd that is restarted at once writes to the data, which rules out an undo.
+  if (outcome.running.empty())
+    changes.emplace_back(changes.empty() ? "undo can roll the repair back"
+                                         : "undo can roll that back");
+  if (!changes.empty()) lines.push_back({"changes", fmt::format("{}", fmt::join(changes, "; "))});
 }
 
 }  // namespace
@@ -78,26 +58,28 @@ std::vector<AnswerLine> PromiseLines(const Outcome& outcome) {
   Lines lines;
   if (outcome.backup) {
     lines.push_back(
-        {"from", backup::Describe(*outcome.backup, std::time(nullptr)) + DescribeReplay(outcome)});
+        {"from", (outcome.chosen_snapshot.empty() ? "" : outcome.chosen_snapshot + ": ") +
+                     backup::Describe(*outcome.backup, std::time(nullptr)) +
+                     DescribeReplay(outcome)});
   }
   const etcd::PlanFacts& facts = outcome.plan->facts;
   const bool is_plain = facts.loss.none() && facts.causes.empty() && !facts.leaves_other_data() &&
                         !facts.has_supplied() && !facts.risk.has_failed_guards;
   if (outcome.applied && (outcome.was_shown || is_plain)) return lines;
+  const bool has_no_others = etcd::DescribeFacts(facts).has_no_risk &&
+                             facts.risk.alone_since == 0 && HadOnlyOneMember(outcome);
   for (AnswerLine& line : FactLines(facts)) {
+    if (line.label == "at risk" && has_no_others) continue;
     if (outcome.applied) line.text = line.text.WithoutOptions();
     lines.push_back(line);
     if (line.label == "kept" && facts.loss.none() && outcome.findings && !outcome.applied)
-      lines.push_back({.label = "",
-                       .text = etcd::DescribeLastChange(*outcome.findings),
-                       .need = AnswerLine::Need::kUseful});
+      lines.push_back({"", etcd::DescribeLastChange(*outcome.findings)});
   }
   return lines;
 }
 
 std::vector<AnswerLine> PlanSummary(const Outcome& outcome) {
   Lines lines = PromiseLines(outcome);
-  AddBetterWay(outcome, lines);
   AddChanges(outcome, lines);
   return lines;
 }

@@ -33,8 +33,8 @@ TEST_CASE("APlanShowsWhatIsKeptAtRiskAndChanged") {
         "kept      every acknowledged write on this disk\n"
         "          last change 2025-12-17 19:33 UTC (file time; copying can reset it)\n"
         "at risk   an unknown number of writes that reached only cp-1 and cp-2\n"
-        "changes   removes cp-1 and cp-2; writes 0 B, which undo can roll back; bumps the\n"
-        "          revision to 1081 and compacts history, so that clients resync\n");
+        "changes   removes cp-1 and cp-2; bumps the revision and compacts history, so\n"
+        "          that clients resync; undo can roll that back\n");
 }
 
 TEST_CASE("APlanWithALossDoesNotClaimToKeepEveryWrite") {

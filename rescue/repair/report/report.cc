@@ -205,6 +205,8 @@ void DescribePlan(const Outcome& outcome, std::vector<AnswerLine>& lines) {
   }
   if (plan.cluster.promotes_survivor)
     Row(lines, "promote", "the survivor was a learner and becomes a voting member");
+  if (plan.database.lists_again)
+    Row(lines, "revision", "is bumped to {} or more", plan.database.revision_after);
   for (const auto& edit : plan.edits) Row(lines, "edit", "{}", edit::Describe(edit));
   List(lines, "kept", etcd::ListKept(plan));
   std::ranges::move(LossDetails(plan.facts), std::back_inserter(lines));

@@ -418,6 +418,13 @@ Result<std::string> FromElsewhere::Rehearse(const Context& context, const Place&
   RETURN_IF_ERROR(backup::RehearseMember(*target.data, *verified.source, restore_));
   result.backup->revision = result.plan->state.revision = verified.revision;
   std::ranges::copy(verified.notes, std::back_inserter(result.plan->warnings));
+  if (const backup::Source& used = *verified.source; used.store && !used.in_store) {
+    const std::size_t count = backup::Fulls(*used.store).size();
+    const bool is_newest =
+        count > 1 && used.skipped.empty() && used.avoided.empty() && !used.options.to_revision;
+    result.chosen_snapshot =
+        Printable(used.base_path, 200) + (is_newest ? fmt::format(" (latest of {})", count) : "");
+  }
   // apply prints this with its result, right before the steps.
   if (!verified.base.encryption.empty() && context.request.command != Command::kApply)
     result.plan->warnings.emplace_back(backup::DescribeEncryption(verified.base.encryption));

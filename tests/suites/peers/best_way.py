@@ -1,5 +1,6 @@
 """The recommended way loses least, also if the backup is damaged too. Real etcd judges the results."""
 
+import collections
 import hashlib
 import json
 import os
@@ -54,6 +55,25 @@ def damaged_snapshots(bench, version):
     scene.member.start()
     check(scene.values() == truth, "etcd serves other keys")
     return "the fourth newest snapshot supplies the page"
+
+
+def older_than_the_damage(bench, version):
+    """The corrupt page is newer than every snapshot, so the repair is best, and no older snapshot can help it."""
+    scene, backups = Scene(bench, version), bench.path("backups")
+    scene.stop()
+    text = scene.say(0, "plan", "--from", backups)
+    check(re.search("^restore ", text, re.M) and not re.search("^next", text, re.M), "an intact member is sent on: " + text)
+    page_faults.lose_page_of(scene.backend, key_of(66))
+    for number in range(2, 13):
+        shutil.copy(scene.backup, f"{backups}/{number}.db")
+    trace = bench.path("trace")
+    text = bench.tool("strace", "-f", "-y", "-e", "trace=read,pread64", "-o", trace, "env", "ASAN_OPTIONS=detect_leaks=0",
+                      bench.program, "plan", scene.data, "--from", backups)
+    reads = collections.Counter(re.findall(r"backups/(\d+)\.db>", pathlib.Path(trace).read_text()))
+    most, second = (count for _, count in reads.most_common(2))
+    check(most > 2 * second, "older snapshots were searched: %s" % reads)
+    check(re.search(r"^next +\S+ plan \S+$", text, re.M) and re.search(r"^from +\d+\.db \(latest of 12\)", text, re.M), text)
+    return "the next step is the repair, and only one snapshot is inspected"
 
 
 def corrupt_values(bench, version):
@@ -147,4 +167,4 @@ def earlier_bump(bench, version):
 
 def groups():
     return [versions.group("best-way-" + case.__name__.replace("_", "-"), case)
-            for case in (damaged_snapshots, corrupt_values, deltas, skipped_snapshot, earlier_bump)]
+            for case in (damaged_snapshots, older_than_the_damage, corrupt_values, deltas, skipped_snapshot, earlier_bump)]

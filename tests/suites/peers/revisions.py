@@ -33,7 +33,7 @@ def lose_quorum(bench, version):
 
 def plan(bench, *arguments):
     """Writes plan.json, and returns the plan's text."""
-    done = bench.rescue.run("plan", bench.path("m0"), "--out", bench.path("plan.json"), *arguments)
+    done = bench.rescue.run("plan", bench.path("m0"), "--out", bench.path("plan.json"), "-v", *arguments)
     check(done.status == 0, done.describe())
     return done.stdout
 
@@ -46,7 +46,7 @@ def apply_and_start(bench, survivor, announced, seen, hours_later=0):
     revision, term = revision_and_term(survivor)
     check(revision > seen[0] and term > seen[1], "revision %d and term %d after %s" % (revision, term, seen))
     check(revision < 10 ** 14, "revision %d is too high for floating-point numbers" % revision)
-    check("bumps the revision to %d" % revision in " ".join(announced.split()), "revision %d was not announced: %s" % (revision, announced))
+    check("is bumped to %d " % revision in " ".join(announced.split()), "revision %d was not announced: %s" % (revision, announced))
 
 
 def write_and_stop(survivor):
