@@ -117,8 +117,9 @@ std::string_view Title(Screen screen) {
 int ExitCodeOf(const Model& model) {
   if (!model.result_status) return static_cast<int>(model.result_status.error().kind);
   const Verdict verdict = model.assessment.verdict;
+  const bool can_start = verdict == Verdict::kNothingToDo || verdict == Verdict::kStartMajority;
   const bool is_done = model.applied || model.undone || model.is_resuming ||
-                       verdict == Verdict::kNothingToDo || verdict == Verdict::kStartMajority;
+                       (can_start && !WeighStart(model).needs_consent);
   return is_done ? 0 : static_cast<int>(ErrorKind::kRefused);
 }
 

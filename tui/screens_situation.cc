@@ -124,6 +124,7 @@ void ShowRepair(const Model& model, Page& page) {
     page.Add(Choice{"No, or I am not sure"},
              [](Model& m) { return Open(m, Screen::kOthersMayRun); });
   }
+  if (CanStartAsItIs(model)) AddLeave(model, page, ", and start etcd without the backup");
   AddBackups(page);
   AddUndo(model, page);
 }
@@ -155,6 +156,12 @@ void ShowNoRepair(const Model& model, Page& page) {
   AddUndo(model, page);
   const Examined& chosen = model.chosen();
   if (chosen.look.diagnosis && chosen.look.diagnosis->serves) return;
+  if (chosen.look.advice && etcd::JudgeRepair(*chosen.look.advice).is_possible.is_unknown()) {
+    page.Add(Choice{"Enter the member's name, and repair it"}, [](Model& m) {
+      m.form = FormFor(ChangeToRestore(m.chosen(), {}));
+      return Open(m, Screen::kSettings);
+    });
+  }
   AddWayPastRefusal(chosen.status.error(), page);
   AddBackups(page);
 }
@@ -234,8 +241,8 @@ Page OthersMayRunPage(const Model& model) {
       Style::kStrong);
   page.Say("");
   page.Say(StepLines(
-      {{{.sentence = "if enough members can be started for a quorum, start them with their disks; "
-                     "that needs no rescue and loses nothing"}},
+      {{{.sentence = "if enough members can be started for a quorum, start them with their current "
+                     "disks, and not with older copies; that needs no rescue"}},
        {{.sentence = "if they are running, find out on one of them why this member is missing",
          .command = RescueCommand("diagnose")}},
        {{.sentence = fmt::format("otherwise switch off {}; if you can, attach their disks to this "

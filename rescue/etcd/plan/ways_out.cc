@@ -118,6 +118,26 @@ void WeighResults(std::span<WayOut> ways) {
   }
 }
 
+// A backup without a common past may be from before the member's data was wiped. If others are known
+// to be this cluster's, it counts only as long as they show no better explanation.
+void SettleUnrelatedBackups(std::span<WayOut> ways) {
+  const auto is_own = [](const WayOut& way) { return way.parting && way.is_related(); };
+  const bool has_own = std::ranges::any_of(ways, is_own);
+  bool is_taken = std::ranges::any_of(ways, [&](const WayOut& way) {
+    return is_own(way) && IsProvenAhead(way.parting->Reversed());
+  });
+  for (WayOut& way : ways) {
+    if (!way.parting || way.is_related()) continue;
+    way.outweighs_member = way.outweighs_member && !std::exchange(is_taken, true);
+    if (!way.outweighs_member && (has_own || is_taken)) way.is_foreign = true;
+  }
+  const bool is_outweighed = std::ranges::any_of(ways, &WayOut::outweighs_member);
+  for (WayOut& way : ways) {
+    if (is_outweighed && way.kind == WayOut::Kind::kRestore)
+      way.is_superseded = !way.outweighs_member;
+  }
+}
+
 }  // namespace
 
 bool WayOut::lacks_saved_writes() const {
@@ -126,8 +146,8 @@ bool WayOut::lacks_saved_writes() const {
 }
 
 bool WayOut::gives_up_objects() const {
-  if (kind != Kind::kRestore || replays_wal()) return false;
-  return is_superseded || facts.HasCause(LossCause::Kind::kUncompared) ||
+  if (kind != Kind::kRestore || replays_wal() || outweighs_member) return false;
+  return is_superseded || is_foreign || facts.HasCause(LossCause::Kind::kUncompared) ||
          (!wrong && parting && IsProvenAhead(*parting) &&
           JudgeLoss(*parting).certainty != Certainty::kNone);
 }
@@ -141,10 +161,11 @@ std::string_view Name(WayOut::Kind kind) { return WordFor(kind, {"merge", "repai
 
 std::vector<WayOut> RankWays(std::vector<WayOut> ways) {
   std::ranges::stable_sort(ways, {}, &WayOut::kind);
+  SettleUnrelatedBackups(ways);
   std::map<std::string, OwnPart> only_in_backups;
   for (const WayOut& way : ways) {
     const std::optional<Parting>& parting = way.parting;
-    if (!parting || !IsProvenAhead(parting->Reversed())) continue;
+    if (!parting || way.is_foreign || !IsProvenAhead(parting->Reversed())) continue;
     if (!parting->has_only_wrong_values || parting->second.writes.at_least > 0)
       only_in_backups[way.source] = parting->second;
   }
@@ -166,7 +187,8 @@ std::vector<WayOut> RankWays(std::vector<WayOut> ways) {
   std::ranges::stable_sort(ways, {}, RankOfWay);
 
   const auto is_rival = [&](const WayOut& way) {
-    if (way.is_superseded) return false;
+    if (way.is_superseded || way.is_foreign) return false;
+    if (ways.front().outweighs_member && ways.front().loses_own_writes()) return true;
     if (way.is_other_history && only_in_backups.contains(way.source)) return true;
     return ways.front().is_unbounded && !way.is_unbounded;
   };

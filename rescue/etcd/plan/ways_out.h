@@ -20,6 +20,9 @@ struct WayOut {
   // Of a restore:
   std::optional<Parting> parting = {};  // with the member first; absent if that has no keys
   bool is_other_history = false;
+  bool is_foreign = false;  // The backup is another cluster's, so its keys are no loss.
+  // The member can start, but is a fork or a new cluster with fewer objects of its own than the backup.
+  bool outweighs_member = false;
   bool is_superseded = false;        // by a later backup
   bool has_later_writes = false;     // The member's WAL adds every write after `keys`.
   std::uint64_t later_requests = 0;  // in that WAL, which may have written

@@ -67,6 +67,36 @@ TEST_CASE("AnObjectThatTheMemberHasDeletedCountsAgainstTheRestore") {
         "best repair 3; restore 11; ");
 }
 
+// The backup has 80 writes that the member lacks. Without a common past, the member has 3 of its own.
+WayOut RestoreOfMore(std::string source, bool is_related) {
+  WayOut way{WayOut::Kind::kRestore, std::move(source), LosslessPlan().facts};
+  way.facts.kept.source = Kept::Source::kBackup;
+  Parting& parting = way.parting.emplace();
+  parting.has_common_past = is_related;
+  parting.second.writes = {80, 80};
+  way.is_other_history = way.outweighs_member = !is_related;
+  if (!is_related) parting.first.writes = {3, 3};
+  way.facts.loss.writes = parting.first.writes.at_least;
+  return way;
+}
+
+TEST_CASE("ABackupFromBeforeAWipeComesFirstUnlessAnotherContinuesTheMember") {
+  const WayOut repair{WayOut::Kind::kRepair, "", LosslessPlan().facts};
+  CHECK(Ranking({repair, RestoreOfMore("earlier", false)}) == "restore ?; repair ?; ");
+  const auto ways = RankWays({repair, RestoreOfMore("staging", false), RestoreOfMore("own", true)});
+  CHECK((ways[0].source == "own" && ways[0].is_best && ways[2].is_foreign));
+  CHECK(SummarizeLoss(ways[1]) == "80 writes that only own has");
+}
+
+TEST_CASE("TheKeysOfAnotherClustersBackupAreNoLoss") {
+  WayOut foreign = RestoreOfMore("staging", false);
+  foreign.outweighs_member = false;
+  foreign.is_foreign = true;
+  const auto ways = RankWays({{WayOut::Kind::kRepair, "", LosslessPlan().facts}, foreign});
+  CHECK((ways[0].kind == WayOut::Kind::kRepair && ways[0].is_best));
+  CHECK(SummarizeLoss(ways[0]) == "nothing");
+}
+
 TEST_CASE("WhatNoCopyHasLeavesEveryWayWithoutABound") {
   const std::vector ways = {RepairWithGaps({{60, 69}}), RestoreOfRevision(50)};
   CHECK(Ranking(ways) == "best repair 0+; restore 40+; ");

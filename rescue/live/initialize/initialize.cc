@@ -77,9 +77,11 @@ Result<std::optional<etcd::WayOut>> FindBetterRepair(Request request, const Stor
   };
   Outcome outcome;
   RETURN_IF_ERROR(Run(request, observer, outcome));
-  // A merge may bring deleted keys back, which needs an operator.
-  std::erase_if(ways,
-                [](const etcd::WayOut& way) { return way.kind == etcd::WayOut::Kind::kMerge; });
+  // Only an operator may bring deleted keys back by a merge, or give up the member's own objects.
+  std::erase_if(ways, [](const etcd::WayOut& way) {
+    return way.kind == etcd::WayOut::Kind::kMerge ||
+           (way.outweighs_member && way.loses_own_writes());
+  });
   if (ways.empty() || ways.front().kind != etcd::WayOut::Kind::kRepair) return std::nullopt;
   return ways.front();
 }

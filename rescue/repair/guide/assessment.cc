@@ -70,7 +70,7 @@ void FollowClusterPlan(const std::vector<Examined>& all, const Positions& ranked
   const auto best = std::ranges::find_if(ranked, [&](std::size_t position) {
     return compat::Contains(assessment.majority, assessment.cluster[position]);
   });
-  assessment.lost = etcd::CostOfKeeping(assessment.comparison, *best).lost;
+  assessment.cost = etcd::CostOfKeeping(assessment.comparison, *best);
   for (std::size_t i = 0; i < assessment.cluster.size(); ++i) {
     if (compat::Contains(ranked, i)) continue;
     assessment.diverged.push_back(assessment.comparison.survivors[i].label);
@@ -160,7 +160,7 @@ Assessment Assess(const std::vector<Examined>& all, const Preference& preference
     assessment.verdict = Verdict::kSeveralClusters;
   } else if (!assessment.choices.empty()) {
     assessment.verdict = Verdict::kEachLoses;
-  } else if (!assessment.majority.empty()) {
+  } else if (!assessment.majority.empty() && !all[assessment.chosen].restores_better_backup()) {
     assessment.verdict = Verdict::kStartMajority;
   } else {
     assessment.verdict = VerdictFor(all[assessment.chosen], all.size() == 1);
@@ -186,16 +186,15 @@ const etcd::OwnPart& WritesOnlyOn(const Assessment& assessment, std::size_t othe
                                     PositionInCluster(assessment, other));
 }
 
-std::vector<std::string> LossesOnOtherDisks(const std::vector<Examined>& all,
-                                            const Assessment& assessment,
-                                            std::vector<etcd::Copy> unread,
-                                            const std::optional<backup::Moment>& restored) {
+etcd::Cost CostOnOtherDisks(const std::vector<Examined>& all, const Assessment& assessment,
+                            std::vector<etcd::Copy> unread,
+                            const std::optional<backup::Moment>& restored) {
   std::vector<etcd::Copy> others = std::move(unread);
   for (const std::size_t i : assessment.cluster) {
     if (i != assessment.chosen) others.push_back(all[i].data);
   }
-  return restored ? session::KeepBackup(*restored, std::move(others)).cost.lost
-                  : session::KeepCopy(all[assessment.chosen].data, std::move(others)).cost.lost;
+  return restored ? session::KeepBackup(*restored, std::move(others)).cost
+                  : session::KeepCopy(all[assessment.chosen].data, std::move(others)).cost;
 }
 
 }  // namespace rescue::guide

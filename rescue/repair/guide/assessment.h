@@ -30,8 +30,8 @@ struct Assessment {
   Verdict verdict = Verdict::kNoRepair;
   std::size_t chosen = 0;
   std::vector<std::size_t> cluster;     // the disks that have data of the chosen disk's cluster
-  std::vector<std::size_t> majority;    // with kStartMajority, the disks to start
-  std::vector<std::string> lost;        // by starting them
+  std::vector<std::size_t> majority;    // the disks that are a quorum, if any
+  etcd::Cost cost;                      // of starting them
   std::vector<std::string> diverged;    // the labels of the disks that cannot follow them
   std::vector<etcd::Choice> choices;    // with kEachLoses; `kept` is the position of a disk
   std::vector<raftlog::Member> unseen;  // the members that are on none of the disks
@@ -51,12 +51,11 @@ std::vector<raftlog::Member> UncomparedVoters(const std::vector<Examined>& all,
 const etcd::OwnPart& WritesOnlyOn(const Assessment& assessment, std::size_t other,
                                   std::size_t kept);
 
-// Returns a line for each group of disks with writes that the chosen disk will not have afterwards.
+// Returns what the other disks have, and the chosen disk will not have afterwards.
 // `unread` are the disks that could not be compared, and `restored` is a backup that replaces the
 // data of the chosen disk.
-std::vector<std::string> LossesOnOtherDisks(const std::vector<Examined>& all,
-                                            const Assessment& assessment,
-                                            std::vector<etcd::Copy> unread,
-                                            const std::optional<backup::Moment>& restored);
+etcd::Cost CostOnOtherDisks(const std::vector<Examined>& all, const Assessment& assessment,
+                            std::vector<etcd::Copy> unread,
+                            const std::optional<backup::Moment>& restored);
 
 }  // namespace rescue::guide

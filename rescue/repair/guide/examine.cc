@@ -14,12 +14,12 @@ namespace {
 // The first plan accepts no loss and cures no alarm. If either is needed, it is planned again.
 void Propose(Examined& examined, session::Request request, session::Observer& observer) {
   const auto& advice = examined.look.advice;
-  if (!advice || !advice->recommended) {
-    if (examined.status) examined.proposal = MakeProposal({}, examined.look);
-    return;
+  const etcd::RepairVerdict repair =
+      advice ? etcd::JudgeRepair(*advice) : etcd::RepairVerdict{Fact::No()};
+  if (examined.status) {
+    examined.proposal = MakeProposal(
+        {.options = repair.way ? repair.way->options : etcd::PlanOptions()}, examined.look);
   }
-  const etcd::Alternative& way = advice->alternatives[*advice->recommended];
-  if (examined.status) examined.proposal = MakeProposal({.options = way.options}, examined.look);
   const auto plan_with = [&](const etcd::PlanOptions& options) {
     request.command = session::Command::kPlan;
     request.change.options = options;
@@ -34,6 +34,11 @@ void Propose(Examined& examined, session::Request request, session::Observer& ob
     examined.status = {};
     return true;
   };
+  // The restore strategy takes the missing name from the node's configuration, if there is one.
+  if (!examined.status && repair.is_possible.is_unknown())
+    (void)plan_with(ChangeToRestore(examined, {}).options);
+  if (repair.way == nullptr) return;
+  const etcd::Alternative& way = *repair.way;
   const etcd::PlanOptions cured = session::WithAlarmsCured(way.options, examined.look);
   if (cured != way.options && plan_with(cured)) return;
   if (!examined.proposal && way.needs_acceptance) (void)plan_with(way.options);
@@ -99,8 +104,8 @@ void AddHashes(std::vector<Examined>& all, const RequestFor& request_for,
     if (!examined.has_data()) continue;
     // The comparison does not plan a repair for a member without a database, but the diagnosis has.
     if (!survivor->repair_loss) survivor->repair_loss = examined.data.repair_loss;
-    // A database that lacks records has another hash, although it has no other history.
-    if (survivor->repair_loss.value_or(0) > 0) survivor->hash.reset();
+    // A merge may bring the repair's loss to zero, but the hash stays that of the corrupt database.
+    if (survivor->lacks_records()) survivor->hash.reset();
     survivor->label = examined.data.label;
     examined.data = std::move(*survivor++);
   }
@@ -128,6 +133,17 @@ bool Examined::is_interrupted() const {
 const etcd::WayOut* Examined::FindWay(const session::Source& source) const {
   const auto found = std::ranges::find(ways, source, SourceOf);
   return found == ways.end() ? nullptr : &*found;
+}
+
+bool Examined::has_better_backup() const {
+  const etcd::WayOut* const own = FindWay({});
+  // A restore gives the member a new ID, so a backup that lists this one was made after it.
+  return own != nullptr && !own->is_best &&
+         std::ranges::any_of(backups, [&](const FoundBackup& backup) {
+           return own->only_in_backups.contains(backup.From(place.disk)) &&
+                  (!data.replaced_cluster ||
+                   compat::Contains(backup.members, member.id, &raftlog::Member::id));
+         });
 }
 
 BackupList ListBackups(const Examined& examined, const std::vector<FoundBackup>& attached) {

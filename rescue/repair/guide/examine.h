@@ -75,6 +75,11 @@ struct Examined : session::MemberCopy {
   bool IsStranger(const FoundBackup& backup) const {
     return session::AreStrangers(known_to_node, backup.members);
   }
+  // Its own data lacks writes of a backup, and no recorded restore explains that.
+  bool has_better_backup() const;
+  bool restores_better_backup() const {
+    return proposal && proposal->outcome.backup && has_better_backup();
+  }
   // Returns null if that way was not ranked.
   const etcd::WayOut* FindWay(const session::Source& source) const;
 };

@@ -75,7 +75,7 @@ class SourceChooser {
       return false;
     if (source.merges() && outcome.summary) {
       own_.data.keys = outcome.summary->keys;
-      own_.data.repair_loss = outcome.summary->repair_loss;
+      own_.data.repair_loss = outcome.plan->facts.loses_data() ? outcome.summary->repair_loss : 0U;
     } else if (is_lossless && !base) {
       own_.data.repair_loss = 0;
       own_.data.is_beyond_repair = false;
@@ -93,11 +93,13 @@ class SourceChooser {
     for (const etcd::WayOut& way : own_.ways) {
       if (way.kind == etcd::WayOut::Kind::kRepair || way.gives_up_objects()) break;
       const session::Source source = SourceOf(way);
-      // A cluster that can start as it is does not get a backup unasked.
-      const bool applies = own_.proposal
-                               ? source.merges() || !own_.proposal->outcome.nothing_to_do()
-                               : !source.merges();
-      if (applies && way.is_related() && !IsRefused(source)) return Propose(source);
+      // Data that can start as it is gives way to a backup only if that has more.
+      const bool can_start =
+          own_.proposal && (own_.proposal->outcome.nothing_to_do() || way.outweighs_member);
+      const bool applies =
+          source.merges() ? own_.proposal.has_value() : !can_start || own_.has_better_backup();
+      if (applies && (way.is_related() || way.outweighs_member) && !IsRefused(source))
+        return Propose(source);
     }
     return true;
   }

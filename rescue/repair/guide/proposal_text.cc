@@ -1,10 +1,8 @@
 #include "rescue/repair/guide/proposal_text.h"
 
-#include "rescue/advice/procedures/steps.h"
 #include "rescue/repair/guide/result_text.h"
 #include "rescue/repair/report/answer.h"
-#include "rescue/repair/report/compaction_text.h"
-#include "rescue/repair/report/next_steps.h"
+#include "rescue/repair/report/cautions.h"
 #include "rescue/repair/report/plan_summary.h"
 
 namespace rescue::guide {
@@ -31,7 +29,7 @@ std::vector<std::string> LossesOf(const session::Outcome& outcome, std::string_v
 }
 
 std::vector<std::string> LossesElsewhere(const Situation& situation, const Proposal& proposal) {
-  std::vector<std::string> losses = LossesBeside(situation, proposal.outcome);
+  std::vector<std::string> losses = CostBeside(situation, proposal.outcome).lost;
   std::ranges::move(LossesInBackups(situation.chosen(), proposal.change.source),
                     std::back_inserter(losses));
   return losses;
@@ -110,8 +108,6 @@ void SayChanges(const session::Outcome& outcome, Description& description) {
         Labelled("Removed", causes::NamesOf(plan.cluster.removed) +
                                 ", which must be switched off and never start with the old data"));
   }
-  if (plan.database.compaction)
-    description.Say(Labelled("Database", report::DescribeCompaction(*plan.database.compaction)));
   if (plan.database.lists_again || plan.database.compaction) {
     description.Say(Labelled("History", "old revisions are dropped, so clients reload their data"));
   }
@@ -121,44 +117,31 @@ void SayChanges(const session::Outcome& outcome, Description& description) {
     description.Say(Labelled("Also", DescribeRepair({other, {}})));
   }
   if (outcome.prepares_disk() && plan.nothing_to_do()) return;
-  if (outcome.running.empty()) {
+  if (outcome.running.empty())
     description.Say(Labelled("Undo", "is possible until etcd starts on the result"));
-  } else {
-    description.Say(
-        Labelled("Running",
-                 report::CanTakeOver(plan)
-                     ? "etcd is killed with SIGKILL; once it restarts, undo is not possible"
-                     : "stop etcd first, because it would not notice the new WAL",
-                 Style::kWarn));
-  }
 }
 
 void SayWarnings(const Situation& situation, const Proposal& proposal, Description& description) {
-  const session::Outcome& outcome = proposal.outcome;
-  std::vector<std::string> warnings = WithoutOptions(outcome.plan->warnings);
-  // The screen before has asked about the members that were not seen.
+  session::Outcome outcome = proposal.outcome;
+  // The screen before has asked about the members that were not seen, and has named the backups.
+  std::vector<Prose>& warnings = outcome.plan->warnings;
   if (!outcome.members.is_member_running) std::erase(warnings, outcome.members.warning);
-  // These are among the first lines.
-  std::erase(warnings, session::StrangersWarning(outcome));
-  for (const std::string& line : outcome.plan->facts.left_behind) std::erase(warnings, line);
-  if (report::IsFull(outcome))
-    warnings.emplace_back("etcd will refuse writes until space is freed");
-  if (!outcome.host.kind->procedures.undone_by.empty()) {
-    warnings.emplace_back(outcome.host.kind->procedures.undone_by);
-  }
+  if (!situation.chosen().backups.empty() || !situation.chosen().refused.empty())
+    std::erase(warnings, etcd::BackupMayHelp());
+  std::erase(warnings, session::StrangersWarning(outcome));  // It is the first line.
   if (!outcome.others.empty() && situation.assessment.cluster.size() > 1) {
     warnings.emplace_back("only the first etcd of each disk was compared with the other disks");
   }
-  if (!situation.chosen().backups.empty() || !situation.chosen().refused.empty())
-    std::erase(warnings, etcd::BackupMayHelp().WithoutOptions());
-  SayAll("Warning", warnings, Style::kWarn, description);
-  Steps first = report::QuotaStep(outcome);
-  Append(first, outcome.full_disk);
-  if (auto command = procedures::HoldBack(outcome.host, outcome.plan->cluster.removed);
-      !command.empty()) {
-    Append(first, procedures::WithCommand({.sentence = "before you confirm"}, std::move(command)));
+  for (const report::AnswerLine& line : report::CautionsOfPlan(outcome)) {
+    const bool is_command = line.to_type || (line.is_step && line.text.pieces().back().is_command);
+    const bool is_plain = line.label == "note" || line.label == "database";
+    description.Say(Labelled(line.label == "WARNING" ? "Warning" : Capitalized(line.label),
+                             is_command ? line.text.text() : line.text.WithoutOptions(),
+                             is_command ? Style::kCommand
+                             : is_plain ? Style::kPlain
+                                        : Style::kWarn));
   }
-  description.Say(StepLines({first}));
+  SayAll("Note", WithoutOptions(CostBeside(situation, outcome).notes), Style::kPlain, description);
   for (Line& line : BootLines(outcome)) {
     if (line.style == Style::kBad) description.notice.push_back(std::move(line));
   }

@@ -1,6 +1,7 @@
 #include "rescue/repair/guide/result_text.h"
 
 #include "rescue/advice/procedures/steps.h"
+#include "rescue/repair/report/cautions.h"
 #include "rescue/repair/report/next_steps.h"
 #include "rescue/repair/report/stored_steps.h"
 
@@ -33,15 +34,10 @@ void KeepOtherDisks(std::vector<Steps>& items) {
 void SayNextSteps(const session::Outcome& result, bool leaves_newer_data,
                   Description& description) {
   std::vector<Steps> steps;
-  // Without the old encryption keys, for example, an API server would start and read no Secret.
-  std::vector<std::string> warnings = WithoutOptions(result.lasting_warnings);
-  std::erase(warnings, etcd::BackupMayHelp().WithoutOptions());  // The confirmation has said it.
-  if (result.built) std::ranges::copy(result.built->notes, std::back_inserter(warnings));
-  if (result.closed && !result.closed->used_by.empty()) {
-    warnings.push_back("do not detach the disk while it is used by " + result.closed->used_by);
+  for (const report::AnswerLine& line : report::CautionsOfResult(result)) {
+    // The confirmation has said that a backup may help.
+    if (line.text != etcd::BackupMayHelp()) steps.push_back({{.sentence = line.text}});
   }
-  steps.reserve(warnings.size());
-  for (std::string& warning : warnings) steps.push_back({{.sentence = std::move(warning)}});
   std::ranges::move(StepsAfter(result), std::back_inserter(steps));
   if (leaves_newer_data) KeepOtherDisks(steps);
   description.Say(StepLines(steps));
@@ -95,7 +91,7 @@ Description DescribeResult(const Situation& situation, const session::Outcome& r
   const Place& place = situation.chosen().place;
   return DescribeResult(
       result, (place.is_disk() ? "on " : "in the directory ") + DescribePlace(situation, place),
-      !LossesBeside(situation, result).empty() || !LeftOut(situation).empty());
+      !CostBeside(situation, result).lost.empty() || !LeftOut(situation).empty());
 }
 
 std::vector<Line> BootLines(const session::Outcome& outcome) {

@@ -78,6 +78,12 @@ std::vector<Alternative> ListAlternatives(const Situation& situation) {
   return all;
 }
 
+bool CanStartAsItIs(const Situation& situation) {
+  const Examined& chosen = situation.chosen();
+  return chosen.restores_better_backup() &&
+         (!situation.assessment.majority.empty() || (chosen.data.alone && chosen.is_intact()));
+}
+
 std::vector<std::size_t> RestoreTargets(const Situation& situation) {
   std::vector<std::size_t> targets;
   for (std::size_t i = 0; i < situation.examined.size(); ++i) {
@@ -109,9 +115,7 @@ std::vector<RefusedWay> ListRefusedWays(const Situation& situation) {
 
 bool NeedsMasterSecret(const Situation& situation) {
   // A majority that has every write is better than any repair.
-  const Assessment& assessment = situation.assessment;
-  if (assessment.verdict == Verdict::kStartMajority && assessment.lost.empty() &&
-      LossesInBackups(situation.chosen(), {}).empty())
+  if (situation.assessment.verdict == Verdict::kStartMajority && WeighStart(situation).lost.empty())
     return false;
   return std::ranges::any_of(ListRefusedWays(situation), &RefusedWay::needs_master_secret);
 }
@@ -211,6 +215,17 @@ std::vector<std::string> SetAside(const Situation& situation) {
     if (!other.has_data() || compat::Contains(situation.assessment.cluster, i)) continue;
     lines.push_back(other.place.Name() + " belongs to another cluster, and stays as it is");
   }
+  // Two disks are not open at once for that, so only the newest backup of each is named.
+  for (const Examined& other : situation.examined) {
+    std::vector<FoundBackup> unread = other.backups;
+    std::erase_if(unread, [&](const FoundBackup& backup) {
+      return compat::Contains(situation.chosen().backups, backup);
+    });
+    if (unread.empty()) continue;
+    lines.push_back(NotCompared(
+        "the backup " + Printable(std::ranges::max(unread, {}, &FoundBackup::made).From("")),
+        "it is on another member's disk"));
+  }
   for (const auto& [path, reason] : situation.chosen().ignored) {
     if (reason != session::Ignored::kNeverJoined) lines.push_back(Describe(reason, path));
   }
@@ -225,11 +240,26 @@ std::vector<std::string> LeftOut(const Situation& situation) {
   return lines;
 }
 
-std::vector<std::string> LossesBeside(const Situation& situation, const session::Outcome& outcome) {
+etcd::Cost CostBeside(const Situation& situation, const session::Outcome& outcome) {
   // With its own WAL on top of the backup, the member keeps its position.
   const bool keeps_wal = outcome.plan && outcome.plan->wal.carried_entries > 0;
-  return LossesOnOtherDisks(situation.examined, situation.assessment, UnreadDisks(situation),
-                            keeps_wal ? std::nullopt : outcome.backup);
+  return CostOnOtherDisks(situation.examined, situation.assessment, UnreadDisks(situation),
+                          keeps_wal ? std::nullopt : outcome.backup);
+}
+
+CostOfStart WeighStart(const Situation& situation) {
+  const Assessment& assessment = situation.assessment;
+  const Examined& chosen = situation.chosen();
+  CostOfStart cost = {assessment.verdict == Verdict::kStartMajority
+                          ? assessment.cost
+                          : CostOnOtherDisks(situation.examined, assessment, {}, {})};
+  const bool are_disks_given_up =
+      situation.preference.kept || chosen.data.was_rescued || chosen.data.replaced_cluster;
+  cost.needs_consent =
+      chosen.has_better_backup() ||
+      (!are_disks_given_up && !(cost.lost.empty() && UnreadDisks(situation).empty()));
+  std::ranges::move(LossesInBackups(chosen, {}), std::back_inserter(cost.lost));
+  return cost;
 }
 
 // The disks come first, so that no backup changes what their members are called.

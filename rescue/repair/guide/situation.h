@@ -32,6 +32,9 @@ struct Alternative {
 // majority or of unlocking another disk, or the emptied disks that can take the backup.
 std::vector<Alternative> ListAlternatives(const Situation& situation);
 
+// Whether a restore is proposed although etcd could start from the disks as they are.
+bool CanStartAsItIs(const Situation& situation);
+
 // Returns the positions of the disks that could take a backup, the emptied ones first.
 std::vector<std::size_t> RestoreTargets(const Situation& situation);
 
@@ -66,7 +69,15 @@ const Examined* FindLockedDisk(const Situation& situation);
 // One line for each disk that the operator has set aside, or that belongs to another cluster.
 std::vector<std::string> SetAside(const Situation& situation);
 // What this repair gives up on the other disks, including the unread ones.
-std::vector<std::string> LossesBeside(const Situation& situation, const session::Outcome& outcome);
+etcd::Cost CostBeside(const Situation& situation, const session::Outcome& outcome);
+
+// What the attached disks and backups lose if the data is started as it is.
+struct CostOfStart : etcd::Cost {
+  // The operator has not agreed to it: by a choice here, by a rescue, or by a restore.
+  bool needs_consent = false;
+};
+// For kStartMajority and kNothingToDo.
+CostOfStart WeighStart(const Situation& situation);
 
 // The names that the disks, their nodes, the backups and the plan know, for ShortNames.
 std::vector<std::set<std::string>> NamesByCluster(const Situation& situation,

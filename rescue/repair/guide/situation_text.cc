@@ -116,13 +116,18 @@ std::string DescribeQuorum(const Situation& situation) {
   if (situation.preference.disk || situation.preference.kept) {
     return fmt::format("You chose the data on {}.", chosen.place.Name());
   }
+  if (CanStartAsItIs(situation)) return "etcd can start from this data, but a backup has more.";
   if (chosen.proposal->outcome.plan->nothing_to_do()) {
     return "etcd's data needs no repair, but the node cannot run from the disk as it is.";
   }
   if (voters < 2) return "etcd cannot serve from this data until it is repaired.";
   if (situation.assessment.cluster.size() > 1) {
+    const auto intact = std::ranges::count_if(situation.assessment.cluster, [&](std::size_t i) {
+      return situation.examined[i].is_intact();
+    });
     return fmt::format(
-        "Too few members are intact for quorum, and {} has the best data.",
+        "Too few members are {} for quorum, and {} has the best data.",
+        2 * static_cast<std::size_t>(intact) > voters ? "up to date" : "intact",
         chosen.place.is_disk() ? chosen.place.Name() : causes::NameOf(chosen.member));
   }
   return fmt::format("Only 1 of {} is here, and etcd needs {} for quorum.",
@@ -191,16 +196,28 @@ std::vector<Line> BootLinesOfQuorum(const Situation& situation) {
   return verdict;
 }
 
+// `verdict` is green only if every disk was compared, and nothing is lost.
+void SayStart(const Situation& situation, std::string verdict, Description& description) {
+  const CostOfStart cost = WeighStart(situation);
+  const bool is_lossless = cost.lost.empty() && UnreadDisks(situation).empty();
+  description.Say(std::move(verdict), is_lossless ? Style::kGood : Style::kStrong);
+  for (const std::string& lost : cost.lost)
+    description.Say(Labelled("Lost", lost, cost.needs_consent ? Style::kBad : Style::kWarn));
+  for (const std::string& note : WithoutOptions(cost.notes))
+    description.Say(Labelled("Note", note));
+}
+
 void SayQuorum(const Situation& situation, Description& description) {
   const Assessment& assessment = situation.assessment;
-  std::vector<std::string> losses = LossesInBackups(situation.chosen(), {});
-  std::ranges::copy(assessment.lost, std::back_inserter(losses));
-  const bool loses_nothing = losses.empty() && UnreadDisks(situation).empty();
-  description.Say(
-      fmt::format("No rescue is needed: {} of {} are a quorum.{}", assessment.majority.size(),
-                  assessment.voters, loses_nothing ? " Starting them loses nothing." : ""),
-      Style::kGood);
-  for (const std::string& lost : losses) description.Say(Labelled("Lost", lost, Style::kBad));
+  const CostOfStart cost = WeighStart(situation);
+  const std::string quorum =
+      fmt::format("{} of {} are a quorum", assessment.majority.size(), assessment.voters);
+  const bool loses_nothing = cost.lost.empty() && cost.notes.empty() && LeftOut(situation).empty();
+  SayStart(situation,
+           cost.lost.empty() ? fmt::format("No rescue is needed: {}.{}", quorum,
+                                           loses_nothing ? " Starting them loses nothing." : "")
+                             : quorum + ", but starting them loses data.",
+           description);
   const Examined& chosen = situation.chosen();
   if (chosen.proposal && chosen.proposal->outcome.plan->database.compaction) {
     description.Say("The database is full. Compact it once etcd has a leader.", Style::kWarn);
@@ -252,8 +269,12 @@ void SayWhyThisSource(const Examined& chosen, Description& description) {
   if (chosen.backups.empty() || !chosen.refused.empty()) return;
   const FoundBackup& best = chosen.backups.front();
   const std::string name = Printable(best.From(chosen.place.disk));
+  const etcd::WayOut* const way =
+      chosen.FindWay(session::Source::Restore(best.From(chosen.place.disk)));
   if (chosen.IsStranger(best)) {
     description.Say(name + " is not used: this node knows none of its members.");
+  } else if (way != nullptr && way->is_foreign) {
+    description.Say(name + " is not used: it has no common past with this member.");
   } else if (!proposal.outcome.plan->facts.loss.none()) {
     description.Say(name + " is not used: it could not be shown to reduce the loss.");
   }
@@ -277,20 +298,21 @@ void SayNothingToDo(const Situation& situation, Description& description) {
   const session::Outcome& outcome = chosen.proposal->outcome;
   const causes::Cause* const cause = FindCause(chosen);
   if (cause != nullptr) description.Say(cause->summary, Style::kStrong);
-  description.Say(causes::NameOf(outcome.plan->cluster.survivor) +
-                      " is already a single-member cluster: there is nothing to repair.",
-                  Style::kGood);
-  for (const auto& losses : {LossesOnOtherDisks(situation.examined, situation.assessment, {}, {}),
-                             LossesInBackups(chosen, {}),
-                             WithoutOptions(etcd::DescribeFacts(outcome.plan->facts).lost)}) {
-    for (const std::string& lost : losses) description.Say(Labelled("Lost", lost, Style::kBad));
-  }
+  SayStart(situation,
+           causes::NameOf(outcome.plan->cluster.survivor) + " is already a single-member cluster" +
+               (WeighStart(situation).needs_consent ? ", but it may not have the best data."
+                                                    : ": there is nothing to repair."),
+           description);
+  for (const std::string& lost : WithoutOptions(etcd::DescribeFacts(outcome.plan->facts).lost))
+    description.Say(Labelled("Lost", lost, Style::kBad));
+  SayWhyThisSource(chosen, description);
   if (report::IsFull(outcome))
     description.Say("The database is full, so etcd refuses writes.", Style::kBad);
   if (cause != nullptr && cause->severity < causes::Severity::kWarning)
     SayCure(*cause, description);
-  description.notice =
-      outcome.former ? DescribeResult(situation, outcome).notice : BootLines(outcome);
+  description.notice = outcome.former && !WeighStart(situation).needs_consent
+                           ? DescribeResult(situation, outcome).notice
+                           : BootLines(outcome);
 }
 
 void SayOtherCure(const Situation& situation, Description& description) {
@@ -359,6 +381,11 @@ Description DescribeSituation(const Situation& situation) {
   for (const RefusedWay& way : ListRefusedWays(situation)) {
     if (needs_no_repair && !NeedsMasterSecret(situation)) break;
     description.Say(DescribeRefusal(way), Style::kWarn);
+  }
+  if (needs_no_repair && WeighStart(situation).needs_consent) {
+    for (Line& line : description.notice) {
+      if (line.style == Style::kGood) line.style = Style::kPlain;
+    }
   }
   for (std::string& line : LeftOut(situation)) {
     description.notice.push_back(Text(Capitalized(std::move(line)) + ".", Style::kWarn));

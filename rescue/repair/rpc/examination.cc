@@ -143,6 +143,11 @@ json Examination::Describe(const guide::Preference& preference) {
     choice["label"] =
         names.In(alternative.label + (alternative.note.empty() ? "" : "; " + alternative.note));
   }
+  if (verdict == Verdict::kNothingToDo && WeighStart(situation_).needs_consent) {
+    answer["error"] = ReasonJson({ErrorKind::kRefused, "better-copy",
+                                  "another disk or a backup may have data that this member lacks",
+                                  "use the wizard to choose, or detach it"});
+  }
   if (answer.contains("choices") || verdict == Verdict::kNothingToDo) return answer;
   if (const Status repairable = CheckRepairable(situation_); !repairable) {
     answer["error"] = ReasonJson(repairable.error());
@@ -202,7 +207,7 @@ unattended::JobEnd Examination::Apply(const DiskScan& scan, const unattended::Jo
     // A job's hint names fields that this call does not take.
     if (hooks.is_in_image) guide::UseImageHints(status, nullptr);
     end.status = Fail(guide::ForPeople(status.error()));
-  } else if (auto losses = LossesBeside(situation_, end.outcome); !losses.empty()) {
+  } else if (auto losses = CostBeside(situation_, end.outcome).lost; !losses.empty()) {
     end.outcome.plan->facts.on_other_disks = std::move(losses);
     end.outcome.plan->facts.loss.GiveUpBound();
   }

@@ -3,9 +3,11 @@
 #include "rescue/etcd/backup/backup_keys.h"
 #include "rescue/etcd/backup/restore_loss.h"
 #include "rescue/etcd/backup/sound_source.h"
+#include "rescue/etcd/compare/preference.h"
 #include "rescue/etcd/compare/read_keys.h"
 #include "rescue/repair/observe/repair.h"
 #include "rescue/repair/session/backup_source.h"
+#include "rescue/repair/session/known_members.h"
 
 namespace rescue::session {
 namespace {
@@ -29,12 +31,11 @@ Error DamageOf(const backup::Source& source) {
 class WayFinder {
  public:
   WayFinder(const datadir::Target& target, const etcd::Findings& old)
-      : target_(target), old_(old) {}
+      : target_(target), old_(old), member_(etcd::Summarize(old, "")) {}
 
   Status AddRepair() {
     // This needs no plan, which could fail beside a running etcd.
-    if (const etcd::Copy member = etcd::Summarize(old_, "");
-        member.damage.empty() && !member.removed && member.is_log_intact && member.revision > 1) {
+    if (is_intact() && member_.revision > 1) {
       repair_ = {kRepair,
                  "",
                  {{etcd::Kept::Source::kDatabase},
@@ -83,6 +84,7 @@ class WayFinder {
       ASSIGN_OR_RETURN(way.parting, backup::CompareWithBackup(*target_.data, old_, source));
     }
     way.is_superseded = is_older && !restore.carries_log;
+    if (way.parting) Relate(source, way);
     way.later_requests = etcd::Excess(plan.state.highest_revision, plan.state.revision);
     const bool differs = way.parting && way.parting->has_only_wrong_values;
     // A fork can hide that. For a whole store, the search would take too long on that suspicion.
@@ -101,6 +103,20 @@ class WayFinder {
     return {};
   }
 
+  // Whether the last backup is known to belong to another history, and so supersedes none.
+  bool was_unrelated(const backup::Source& source) const {
+    return !ways_.empty() && ways_.back().source == source.label && ways_.back().parting &&
+           !ways_.back().is_related();
+  }
+
+  std::uint64_t revision() const { return member_.revision; }
+  bool has_found_more() const {
+    return std::ranges::any_of(ways_, [](const etcd::WayOut& way) {
+      return way.parting && way.is_related() &&
+             etcd::NeedsConsent(etcd::JudgeLoss(way.parting->Reversed()));
+    });
+  }
+
   bool is_lossy() const {
     return (!repair_ || repair_->loses_own_writes()) &&
            std::ranges::all_of(ways_, &etcd::WayOut::loses_own_writes);
@@ -113,6 +129,29 @@ class WayFinder {
 
  private:
   using enum etcd::WayOut::Kind;
+
+  bool is_intact() const {
+    return member_.damage.empty() && !member_.removed && member_.is_log_intact;
+  }
+
+  // Without a common past, only the member's address ties it to a backup. If its WAL begins with an
+  // empty cluster, its data may have been wiped since.
+  void Relate(const backup::Source& source, etcd::WayOut& way) const {
+    const etcd::Parting& parting = *way.parting;
+    if (!way.is_related() && parting.first.total_writes > 0) {
+      const MemberList members = MembersOfBackup(source);
+      const auto is_own = [&](const raftlog::Member& member) {
+        return member.id == member_.member_id || member.peer_urls == member_.peer_urls;
+      };
+      way.is_foreign = !members.empty() && std::ranges::none_of(members, is_own) &&
+                       (is_intact() || parting.differs);
+      if (way.is_foreign || member_.origin != etcd::LogOrigin::kBootstrap) return;
+    }
+    const bool is_continued =
+        way.is_related() && (parting.is_one_history() || parting.has_only_wrong_values);
+    way.outweighs_member = is_intact() && !is_continued && etcd::IsRival(parting.Reversed()) &&
+                           etcd::IsListedFirst(parting.Reversed());
+  }
 
   Result<std::optional<etcd::WayOut>> PlanRepair(const etcd::Findings& findings) const {
     ASSIGN_OR_RETURN(etcd::Advice advice,
@@ -187,6 +226,7 @@ class WayFinder {
 
   const datadir::Target& target_;
   const etcd::Findings& old_;
+  const etcd::Copy member_;
   std::optional<etcd::WayOut> repair_;
   std::vector<etcd::WayOut> ways_;
 };
@@ -204,20 +244,27 @@ Result<std::vector<etcd::WayOut>> FindWays(const datadir::Target& target, const 
       const Status added = finder.AddMember(name, *member);
       if (!added && sources.refuse) sources.refuse(Source::Merge(name), added.error());
     }
-    for (std::size_t usable = 0; next != backups.end() && usable < kMaxComparedBackups &&
-                                 (usable == 0 || finder.is_lossy());
+    // An older backup of more revisions than the member has may be from before a wipe or a rollback.
+    const auto may_have_more = [&] {
+      return finder.is_lossy() || (!finder.has_found_more() && next->reached() > finder.revision());
+    };
+    for (std::size_t usable = 0;
+         next != backups.end() && usable < kMaxComparedBackups &&
+         next - backups.begin() < std::ptrdiff_t{backup::kMaxSnapshotsTried} &&
+         (usable == 0 || may_have_more());
          ++next) {
       auto sound = backup::FindSoundSource(*target.data, *old, *next);
       if (sound) *next = *sound;
       if (sound && old->backend) next->moment.keys = backup::ReadKeys(*next);
       const Status added =
-          sound ? finder.AddBackup(*next, has_latest && usable > 0) : Fail(sound.error());
+          sound ? finder.AddBackup(*next, (has_latest || finder.has_found_more()) && usable > 0)
+                : Fail(sound.error());
       if (!added && sources.refuse) {
         sources.refuse(Source::Restore(next->label), added.error());
       } else if (!added && (!sound || IsReadError(added.error()))) {
         return Fail(added.error());
       }
-      if (!next->damage.is_fatal) ++usable;
+      if (!next->damage.is_fatal && !finder.was_unrelated(*next)) ++usable;
     }
     ways = std::move(finder).Finish();
   }
