@@ -14,10 +14,25 @@ from etcdlab.client import EtcdClient, b64
 from etcdlab.tier import REPOSITORY
 from etcdlab.waiting import wait_until
 
-# For each disk, the number of its member. Member 0 has stopped 80 writes before the others.
-MEMBERS = {"stale": 0, "intact": 1, "corrupt": 1, "corrupt-unencrypted": 1, "emptied": 1, "rescued": 1, "third": 2}
-BACKUPS = {"old-backup": ["old.db"], "new-backup": ["new.db", "old.db"], "bad-backup": ["new.db", "old.db"]}
+# For each disk, its data directory and the number of its member. Member 0 has stopped 80 writes before the others.
+MEMBERS = {"stale": ("0", 0), "stale-rescued": ("0", 0), "emptied-with-backup": ("0", 0), "stale-copy": ("1-stale", 1), "wiped": ("wiped", 0),
+           "intact": ("1", 1), "corrupt": ("1", 1), "corrupt-unencrypted": ("1", 1), "emptied": ("1", 1), "rescued": ("1", 1),
+           "without-wal": ("1", 1), "third": ("2", 2)}
+BACKUPS = {"old-backup": ["old.db"], "new-backup": ["new.db", "old.db"], "bad-backup": ["new.db", "old.db"],
+           "mixed-backup": ["new.db", "staging.db"]}
 PAGE = 4096
+
+
+def _run_alone(data, count, *more):
+    """Starts a new cluster with the name and address of member 0, and returns its snapshot."""
+    own = next(flag for flag in wizard_scenes.flags_of("main", 0, data) if flag.startswith("--initial-cluster=")).split(",")[0]
+    member, = wizard_scenes.start_members("main", {0: data}, [own, *more])
+    client = EtcdClient(member.endpoint)
+    for number in range(count):
+        client.put(b"/registry/secrets/new/key-%03d" % number, os.path.basename(data).encode())
+    snapshot = client.snapshot()
+    member.stop()
+    return snapshot
 
 
 def _make_data(out):
@@ -54,12 +69,18 @@ def _make_data(out):
         member.kill()
     members, client = start()  # etcd purges when it starts.
     wait_until("the purge", lambda: not glob.glob(os.path.join(out, "?/member/wal/0000000000000000-*")), 120)
-    members[0].stop()
+    for member in members[:2]:
+        member.stop()
+    folder.copy_folder(directories[1], directories[1] + "-stale")
+    members[1].start()
     members[1].wait_ready(120, EtcdClient.reads)
     write(80, "new")
     for member in members:
         member.kill()
-    for spare in glob.glob(os.path.join(out, "?/member/wal/*.tmp")):
+    _run_alone(os.path.join(out, "wiped"), 3)
+    with open(os.path.join(out, "staging.db"), "wb") as file:
+        file.write(_run_alone(os.path.join(out, "staging"), 500, "--initial-cluster-token=staging"))
+    for spare in glob.glob(os.path.join(out, "*/member/wal/*.tmp")):
         os.unlink(spare)
     with open(os.path.join(out, "keys.json"), "w", encoding="utf-8") as file:
         json.dump(keys, file)
@@ -83,14 +104,20 @@ def _make_backup_disk(data, name, tree, image):
 
 
 def _make_member_disk(bench, data, name, tree, image):
-    flags = wizard_scenes.flags_of("main", MEMBERS[name], "{DATA_DIR}")
-    disaster.make_tree(os.path.join(data, str(MEMBERS[name])), {"old_flags": flags, "etcd": versions.newest("3.5")}, tree)
+    directory, number = MEMBERS[name]
+    flags = wizard_scenes.flags_of("main", number, "{DATA_DIR}")
+    disaster.make_tree(os.path.join(data, directory), {"old_flags": flags, "etcd": versions.newest("3.5")}, tree)
     etcd, size = os.path.join(tree, "var/lib/etcd"), str(disaster.disk_mib(tree) + 64)
     if name.startswith("corrupt"):
         _destroy_old_page(os.path.join(etcd, "member/snap/db"))
-    if name == "emptied":
+    if name.startswith("emptied"):
         shutil.rmtree(os.path.join(etcd, "member"))
-    if name == "rescued":
+    if name == "without-wal":
+        shutil.rmtree(os.path.join(etcd, "member/wal"))
+    if name == "emptied-with-backup":
+        os.makedirs(os.path.join(tree, "var/backups"))
+        shutil.copy(os.path.join(data, "new.db"), os.path.join(tree, "var/backups"))
+    if name.endswith("rescued"):
         disaster.run([bench.program, "apply", etcd, "--yes"])
     if name.endswith("unencrypted"):
         disaster.run(["mke2fs", "-q", "-F", "-t", "ext4", "-d", tree, image, size + "M"])

@@ -1,5 +1,5 @@
-"""The wizard and `rescue-client rescue` get the same disks, and must show the same situation and the same plan, word for word.
-The client then applies the plan, and a node boots from the result."""
+"""`compare`, `plan`, a job, the wizard and `rescue-client rescue` get the same disks, and must agree on the copy, the way, the loss and
+the consent. The last two must show the same words. The client then applies the plan, and a node boots from the result."""
 
 import functools
 import json
@@ -30,24 +30,73 @@ class Scene(NamedTuple):
     word: str = ""    # empty if no repair is proposed
     keeps: str = ""   # as aged_scenes.writes takes it; empty if the plan is declined
     status: int = 7
+    way: str = ""     # the first of the ranking, if there is a backup to weigh
 
 
+RESTORES = "Restore the backup /dev/ubdb:/new.db"
 SCENES = {
     "intact": Scene(["intact"], RECOVERS + "as the only member", "rescue"),
-    "intact-and-backup": Scene(["intact", "old-backup"], RECOVERS + "as the only member", "rescue"),
+    "intact-and-backup": Scene(["intact", "old-backup"], RECOVERS + "as the only member", "rescue", way="repair"),
     "stale": Scene(["stale"], "Recover control-plane000000 as the only member", "rescue"),
-    "stale-and-backup": Scene(["stale", "new-backup"], "Restore the backup /dev/ubdb:/new.db", "rescue", "new", 0),
+    "stale-and-backup": Scene(["stale", "new-backup"], RESTORES, "rescue", "new", 0, "restore"),
     "stale-and-bad-backup": Scene(["stale", "bad-backup"], "/new.db cannot be restored: the snapshot does not match", "rescue"),
+    "stale-and-mixed-backup": Scene(["stale", "mixed-backup"], RESTORES, "rescue", way="restore"),
     "corrupt": Scene(["corrupt"], "even an old backup may reduce this loss", "accept"),
-    "corrupt-and-backup": Scene(["corrupt", "old-backup"], RECOVERS + "with records from /dev/ubdb:/old.db", "accept"),
+    "corrupt-and-backup": Scene(["corrupt", "old-backup"], RECOVERS + "with records from /dev/ubdb:/old.db", "accept", way="merge"),
     "corrupt-and-stale": Scene(["corrupt", "stale", "old-backup"], RECOVERS + "with the intact database of /dev/ubdb", "rescue", "new", 0),
     "corrupt-and-intact": Scene(["third", "corrupt"], "Recover control-plane000002 as the only member", "rescue"),
+    "without-wal-and-stale": Scene(["without-wal", "stale"], RECOVERS + "with new IDs", "accept"),
+    "old-majority-and-newer": Scene(["third", "stale", "stale-copy"], "Too few members are up to date", "rescue"),
+    "old-majority-and-backup": Scene(["stale-copy", "new-backup", "stale"], "but a backup has more", "rescue", "new", 0, "restore"),
+    "backup-on-other-member": Scene(["third", "emptied-with-backup"], "the backup /dev/ubdb:/var/backups/new.db was not compared", "rescue"),
     "emptied": Scene(["emptied"], "/dev/ubda has no etcd data", status=6),
-    "emptied-and-backup": Scene(["emptied", "new-backup"], "Restore the backup /dev/ubdb:/new.db", "accept", "new", 0),
+    "emptied-and-backup": Scene(["emptied", "new-backup"], RESTORES, "accept", "new", 0),
     "emptied-and-bad-backup": Scene(["emptied", "bad-backup"], "Restore the backup /dev/ubdb:/old.db", "accept"),
+    "wiped-and-backup": Scene(["wiped", "new-backup"], "but a backup has more", "accept", "new", 0, "restore"),
     "rescued-and-removed": Scene(["third", "rescued"], NEEDS_NOTHING, status=0),
-    "rescued-and-backup": Scene(["rescued", "new-backup"], NEEDS_NOTHING, status=0),
+    "rescued-and-majority": Scene(["third", "rescued", "intact"], NEEDS_NOTHING, status=0),
+    "rescued-and-backup": Scene(["rescued", "new-backup"], NEEDS_NOTHING, status=0, way="repair"),
+    "rescued-behind-and-backup": Scene(["stale-rescued", "new-backup"], "but a backup has more", "rescue", way="restore"),
 }
+
+
+def member_disks(scene):
+    """Returns {device: name} for the disks with a member's data."""
+    return {"/dev/ubd" + "abc"[number]: name for number, name in enumerate(scene.disks) if name in aged_scenes.MEMBERS and not name.startswith("emptied")}
+
+
+def command_lines(scene):
+    lines = ""
+    if len(disks := member_disks(scene)) > 1:
+        lines += f'rescue compare compare {" ".join("--disk " + disk for disk in disks)} --secret "$SECRET" --json\n'
+    if scene.way:
+        backup = "/dev/ubdb:/" + aged_scenes.BACKUPS[scene.disks[1]][0]
+        plan = f'plan --disk /dev/ubda --secret "$SECRET" --from {backup}'
+        lines += f"rescue ways {plan} --json\nrescue plan {plan}\n"
+    return lines
+
+
+def check_compare(scene, step, chosen, refusals):
+    """`chosen` is the wizard's disk, and `refusals` has the error code of a job on each disk."""
+    compared = step.expect(0).json()["compare"]
+    check(compared["recommended"] == chosen, f"compare recommends {compared['recommended']}, and the wizard {chosen}")
+    for choice in compared["choices"]:
+        needs_consent = any(loss["needs_consent"] for loss in choice["loses"])
+        check(needs_consent == (refusals[choice["keep"]] == "better-copy"), f"a job ends with {refusals}, but compare says {choice}")
+        check(needs_consent == member_disks(scene)[choice["keep"]].startswith("stale") or scene.way, f"compare says {choice}")
+
+
+def check_plan(scene, steps):
+    first = steps["ways"].expect(0).json()["plan"]["ways_out"][0]["kind"]
+    command = "".join(re.findall(r"^next +(.*)", steps["plan"].expect(0).out, re.M))
+    advised = "merge" if "--merge" in command else "restore" if "--from" in command else "repair"
+    is_tie = scene.disks == ["rescued", "new-backup"]  # Both have the same data.
+    check(first == scene.way and (advised == first or is_tie), f"plan ranks the {first} first, and its next step is: {command}")
+
+
+def ask(address, bench, method, params):
+    done = subprocess.run([*CLIENT, address, "call", method, json.dumps(params), "--json", "--secret", bench.secret], stdout=subprocess.PIPE, check=False)
+    return json.loads(done.stdout)
 
 
 def follow_defaults(address):
@@ -83,10 +132,15 @@ def play(scene, bench):
     images = [aged_scenes.disk(bench, name) for name in scene.disks]
     before = modified(images)
     rescue = ["rescue", "--secret", bench.secret]
+    chosen, refusals = [], {}
 
     def talk(address):
         screens = follow_defaults(address)
         type_on_console(address, ("\x03", "Start over"), ("\x03", "to mark"))
+        if len(member_disks(scene)) > 1:
+            chosen.append(re.search(r"State\n\S+ +(/dev/ubd.)", screens["What happened"])[1])
+            for disk in member_disks(scene):
+                refusals[disk] = ask(address, bench, "plan", {"disk": {"path": disk}}).get("data", {}).get("code")
         check(re.findall(r"Type (\w+) to write", screens.get("Confirm", "")) == scene.word.split(), f"the wizard shows {screens}")
         dialogue = [(f"Type {scene.word} to write to /dev/ubda, {PROMPT}", (scene.word if scene.keeps else "yes") + "\r")]
         is_rescued = scene.status == 0 and not scene.word
@@ -102,11 +156,16 @@ def play(scene, bench):
         elif not is_rescued:
             power_off(address)
 
-    bench.guest_with_line(WIZARD.replace("--appliance", "--appliance --secret $SECRET"), talk, *images, seconds=in_guest.PLAY_SECONDS)
+    script = command_lines(scene) + WIZARD.replace("--appliance", "--appliance --secret $SECRET")
+    steps = bench.guest_with_line(script, talk, *images, seconds=in_guest.PLAY_SECONDS)
+    if chosen:
+        check_compare(scene, steps["compare"], chosen[0], refusals)
+    if scene.way:
+        check_plan(scene, steps)
     unchanged = slice(bool(scene.keeps), None)
     check(modified(images)[unchanged] == before[unchanged], "a disk was changed without consent")
     if not scene.keeps:
-        return "both say: " + scene.says
+        return "all say: " + scene.says
     return node_boot.judge(images[0], bench.secret, bench.path("node"), aged_scenes.writes(bench, scene.keeps))
 
 
