@@ -110,6 +110,21 @@ void AddWayPastRefusal(const Error& refusal, Page& page) {
       });
 }
 
+// Without a WAL or a configuration, only the operator knows which member the data belongs to.
+void AddNames(const Model& model, Page& page) {
+  const auto& advice = model.chosen().look.advice;
+  if (!advice || !etcd::JudgeRepair(*advice).is_possible.is_unknown()) return;
+  for (const raftlog::Member& member : model.assessment.unseen) {
+    if (member.name.empty()) continue;
+    page.view.question = "It can be repaired with a new WAL. Which member is it?";
+    page.Add(Choice{"Repair it as " + causes::NameOf(member)}, [name = member.name](Model& m) {
+      m.form = FormFor(ChangeToRestore(m.chosen(), {}));
+      m.form.request.change.options.name = name;
+      return StartPlanning(m);
+    });
+  }
+}
+
 // ---- one function for each verdict ----
 
 void ShowRepair(const Model& model, Page& page) {
@@ -152,16 +167,11 @@ void ShowOtherCure(const Model& model, Page& page) {
 
 void ShowNoRepair(const Model& model, Page& page) {
   page.view.question = "What do you want to do?";
+  AddNames(model, page);
   AddLeave(model, page);
   AddUndo(model, page);
   const Examined& chosen = model.chosen();
   if (chosen.look.diagnosis && chosen.look.diagnosis->serves) return;
-  if (chosen.look.advice && etcd::JudgeRepair(*chosen.look.advice).is_possible.is_unknown()) {
-    page.Add(Choice{"Enter the member's name, and repair it"}, [](Model& m) {
-      m.form = FormFor(ChangeToRestore(m.chosen(), {}));
-      return Open(m, Screen::kSettings);
-    });
-  }
   AddWayPastRefusal(chosen.status.error(), page);
   AddBackups(page);
 }

@@ -24,7 +24,8 @@ SCENES = {
     "two intact survivors": Scene(["older", "newer"], ["older", "newer"], "No rescue is needed", is_written=False),
     "the older one lacks its database": Scene(["older:db", "newer"], ["newer"], "recover control-plane000001"),
     "the newer one lacks its database": Scene(["older", "newer:db"], ["newer"], "rebuild the database of control-plane000001"),
-    "the newer one cannot be repaired": Scene(["older", "newer:wal"], ["older"], "Type accept", loses=True),
+    "the newer one lacks its WAL": Scene(["older", "newer:wal"], ["newer"], "Repair it as control-plane000001.*Type accept"),
+    "the newer one cannot be repaired": Scene(["older", "newer:both"], ["older"], "Type accept", loses=True),
     "two copies of one member": Scene(["newer-copy", "newer"], ["newer"], "recover control-plane000001"),
     "an emptied member": Scene(["older:member", "newer"], ["newer"], "no etcd data"),
     "over the quota": Scene(["full"], ["full"], "and compact it"),
@@ -48,6 +49,9 @@ def attach(bench, data, entry):
         wizard_scenes.interrupt_rescue(bench.program, path)
     elif fault:
         shutil.rmtree(os.path.join(path, "member" if fault == "member" else "member/wal"))
+    if fault == "both":
+        with open(os.path.join(path, "member/snap/db"), "wb") as database:
+            database.write(b"corrupt!" * 4096)
     return name, path
 
 
