@@ -171,7 +171,10 @@ void CompareHashes(const datadir::Target& target, const etcd::Findings& findings
     states.push_back(&seen.self);
   }
   // The database was read before the members confirmed their reads, so they must have its revision.
-  const std::uint64_t revision = findings.backend ? findings.backend->latest.main : 0;
+  // For the revision of a compaction, etcd returns the hash that it cached then. It never caches 0.
+  const auto& backend = findings.backend;
+  const std::uint64_t revision =
+      backend && backend->latest.main > backend->compacted ? backend->latest.main : 0;
   auto hashes = HashMembers(target, peers, revision, seen.data.size);
   if (is_intact && answers && seen.self.reads.is_yes() && ListEachOther(peers))
     FindDivergence(target, peers, seen.data.size, hashes);

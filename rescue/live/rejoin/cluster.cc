@@ -130,22 +130,13 @@ Result<std::optional<bool>> CompareOnce(EtcdClient& client,
     ASSIGN_OR_RETURN(const auto second, live::HashLiveKeys(client, endpoints[1], revision));
     return first == second;
   }
-  std::array<Result<KeyHash>, 2> hashes;
-  const auto hash_both = [&] {
-    SideBySide(2, [&](std::size_t i) { hashes[i] = client.HashKeys(endpoints[i], revision); });
-  };
-  // For the compact revision itself, etcd returns an error or a cached hash of the old history.
-  const auto is_compacted = [&](const Result<KeyHash>& hash) {
-    return hash ? std::cmp_greater_equal(hash->compact_revision, revision)
-                : EtcdSaid(hash.error(), "compacted");
-  };
-  hash_both();
-  const bool may_be_cached =
-      hashes[0] && hashes[1] && hashes[0]->compact_revision != hashes[1]->compact_revision;
-  if (may_be_cached || std::ranges::any_of(hashes, is_compacted)) {
-    revision = 0;
-    hash_both();
+  // For the revision of a compaction, etcd returns the hash that it cached then, or an error. Only
+  // an uncompacted revision can be read, and 0 is never cached.
+  for (const std::string& endpoint : endpoints) {
+    if (revision > 0 && !client.GetKey(endpoint, "/", revision - 1)) revision = 0;
   }
+  std::array<Result<KeyHash>, 2> hashes;
+  SideBySide(2, [&](std::size_t i) { hashes[i] = client.HashKeys(endpoints[i], revision); });
   ASSIGN_OR_RETURN(const KeyHash a, hashes[0]);
   ASSIGN_OR_RETURN(const KeyHash b, hashes[1]);
   if (a.compact_revision != b.compact_revision) return std::nullopt;

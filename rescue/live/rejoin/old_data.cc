@@ -103,7 +103,8 @@ bool MatchHashes(const OldData& data, const std::string& endpoint, EtcdClient& c
   const auto& backend = data.findings->backend;
   if (!backend || backend->file_size < kBytesWorthHashing || member.unapplied_writes > 0 ||
       !member.damage.empty() || !member.is_log_intact ||
-      !client.GetKey(endpoint, "/", member.revision)) {
+      // The hash for the revision of a compaction is a cached one.
+      !client.GetKey(endpoint, "/", member.revision - 1)) {
     return false;
   }
   const auto hash_own = [&](std::optional<std::uint64_t> compacted) -> Result<etcd::KeySpaceHash> {

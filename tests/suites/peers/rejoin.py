@@ -449,6 +449,7 @@ def groups():
         group("diverged-follower", rejoin_diverged.lacks_writes),
         group("diverged-leader", rejoin_diverged.lacks_writes, is_leader=True),
         group("wrong-value-on-leader", rejoin_diverged.wrong_value_on_leader),
+        group("wrong-value-after-compaction", rejoin_diverged.wrong_value_after_compaction),
         group("own-key-on-leader", rejoin_diverged.own_key_on_leader),
         group("corrupt-page-on-voter", rejoin_diverged.corrupt_page_on_voter,
               among=[each for each in versions.all_versions() if not each.startswith("3.4")]),

@@ -146,6 +146,31 @@ def wrong_value_on_leader(bench, version):
         return cluster.check_whole(broken, freeze=True)
 
 
+def wrong_value_after_compaction(bench, version):
+    """The cluster is idle since a compaction at its newest revision, whose hash etcd has cached."""
+    with RejoinCluster(bench, version, is_aged=False) as cluster:
+        first, _, wrong = cluster.members
+        first.client.put(b"/password", b"correct-horse")
+        cluster.written[b"/password"] = b"correct-horse"
+        # After a restore, no WAL has the value.
+        restore_with_older_last_member(cluster, version, lambda: None)
+        cluster.make_leader(first)
+        cluster.write("last", 1)
+        first.client.compact(revision_of(first.client.status()))
+        wrong.wait_ready()
+        wait_until("the compaction", lambda: re.search(
+            "(finished|completed) scheduled compaction", pathlib.Path(wrong.log).read_text()))
+        wrong.client.snapshot()  # commits the database
+        diagnosis = json.loads(wrong.run("diagnose", wrong.data, "--json").stdout)["diagnosis"]
+        check("hashes" in diagnosis["checked"], "the hashes were not compared")
+        with open(wrong.data + "/member/snap/db", "r+b") as database:
+            for found in re.finditer(b"correct-horse", database.read()):
+                os.pwrite(database.fileno(), b"correct-house", found.start())
+        check("has diverged" in wrong.run("diagnose", wrong.data, status=1).said, "another cause")
+        wrong.rejoin("--yes")
+        return cluster.check_whole(wrong, freeze=True)
+
+
 def own_key_on_leader(bench, version):
     """A transaction has succeeded only on the leader. A comparison with itself would show no loss."""
     with RejoinCluster(bench, version, is_aged=False) as cluster:
