@@ -147,6 +147,28 @@ TEST_CASE("AFailureBeforeEtcdIsToldFromOneOfEtcd") {
   CHECK(killed.supervisor_report == "exit code 137");
 }
 
+TEST_CASE("AStartScriptMayGiveUpWithAnyWords") {
+  constexpr std::int64_t kThen = 1'767'323'045;
+  const auto line = [](std::string_view text, int second = 5) {
+    return fmt::format("2026-01-02T03:04:{:02}.1Z stderr F {}\n", second, text);
+  };
+  const auto last = [](const std::vector<std::string>& texts, unsigned restarts = 0) {
+    return ParseEtcdLog(texts, {.restarts = restarts, .now = kThen}).log.last_before_exit;
+  };
+  const std::string failed = line("Welcome") + line("\x1b[38;5;1m==>\x1b[0m giving\aup");
+  CHECK(last({failed}) == "==> giving up");
+  CHECK(ParseEtcdLog({failed}, {}).log.has_script_failed);
+  CHECK(last({failed, line("Welcome")}, 4) == "==> giving up");
+  CHECK(last({line("2026-01-02 no peers")}, 4) == "2026-01-02 no peers");
+  CHECK(last({line("Running: ") + kUp + line("etcd has ended")}, 4) == "etcd has ended");
+  // A script also prints lines before a start that succeeds, and after an orderly stop.
+  CHECK(last({line("Welcome") + line("Running: ") + kUp}).empty());
+  CHECK(last({line("Running: ") + kUp + line(R"({"msg":"received signal; shutting down"})") +
+              line("stopped", 6)})
+            .empty());
+  CHECK(ParseEtcdLog({failed}, {.is_running = true}).log.last_before_exit.empty());
+}
+
 TEST_CASE("OnlyRecentShortRunsAreACrashLoop") {
   constexpr std::int64_t kThen = 1'767'323'045;  // 2026-01-02T03:04:05Z
   const std::string run = "2026-01-02T04:04:05.1+01:00 stderr F Running: \n" + kUp;

@@ -68,7 +68,14 @@ std::string WithoutControls(std::string_view text, std::size_t limit) {
 }
 
 std::string Summarize(std::string_view line) {
-  return WithoutControls(MessageOfRecord(line), kMaxShownLength);
+  std::string message = MessageOfRecord(line.substr(0, 16 * kMaxLineLength));
+  // Start scripts often use colors.
+  for (std::size_t at = 0; (at = message.find("\x1b[", at)) != std::string::npos;) {
+    const std::size_t last = message.find_first_not_of("0123456789;", at + 2);
+    const bool is_color = last != std::string::npos && message[last] == 'm';
+    message.replace(at, is_color ? last + 1 - at : 1, is_color ? "" : " ");
+  }
+  return WithoutControls(message, kMaxShownLength);
 }
 
 unsigned VersionIn(const std::string& line) {
@@ -106,6 +113,7 @@ struct LoggedRun {
   bool has_unit_failed = false;
   bool has_unit_ended = false;
   bool has_stack_trace = false;
+  bool follows_signal = false;  // so its lines may still be those of the script that was stopped
   std::size_t reason_rank = std::size(kUnitReasons);  // of the line in Log::supervisor_report
 
   bool has_etcd_lines() const { return has_start_mark || has_listened || came_up; }
@@ -120,6 +128,15 @@ struct LoggedRun {
       return !was_signalled || has_fatal_line() || was_aborted();
     }
     return !came_up && !was_signalled && (has_start_mark || LowerCase(last_line).contains("error"));
+  }
+  bool ends_in_script() const {
+    return !last_line.empty() && !StartsWithOneOf(last_line, kRecordPrefixes);
+  }
+  // The same for a start script, which may give up with any words.
+  bool has_given_up(bool keeps_restarting) const {
+    if (was_signalled) return false;
+    return keeps_restarting ? ends_in_script() || !has_etcd_lines()
+                            : ends_in_script() && !has_etcd_lines() && !follows_signal;
   }
 };
 
@@ -166,6 +183,7 @@ class RunSplitter {
     if (((is_mark || is_flag_error) && is_taken) || is_next_script ||
         (listens && (run.has_listened || run.came_up))) {
       BeginRun();
+      runs_.back().follows_signal = is_next_script;
     }
     runs_.back().has_start_mark = runs_.back().has_start_mark || is_mark;
     runs_.back().has_listened = runs_.back().has_listened || listens;
@@ -274,14 +292,18 @@ EtcdLog ParseEtcdLog(const std::vector<std::string>& texts, const LogContext& co
                        run->last_time > context.now - kBufferSeconds;
   const bool is_fatal_line_cut = may_lag && !texts.back().ends_with('\n') &&
                                  run->result.log.last_fatal == Summarize(run->last_line);
-  const bool is_unfinished =
-      is_fatal_line_cut || (!run->has_fatal_line() && (context.is_starting || may_lag));
-  const bool takes_previous = is_unfinished && runs.size() > 1 && run[-1].has_failed();
+  const bool may_be_in_script =
+      !run->has_etcd_lines() && !run->has_failed() && run->last_time > context.now - kBufferSeconds;
+  const bool is_unfinished = is_fatal_line_cut || may_be_in_script ||
+                             (!run->has_fatal_line() && (context.is_starting || may_lag));
+  const bool keeps_restarting = KeepsRestarting(runs, context);
+  const bool takes_previous = is_unfinished && runs.size() > 1 &&
+                              (run[-1].has_failed() || run[-1].has_given_up(keeps_restarting));
   if (takes_previous) --run;
   causes::Log& log = run->result.log;
   const bool is_over = takes_previous || !context.is_running;
-  const bool has_failed =
-      run->has_failed() || (!context.container_failure.empty() && !run->was_signalled);
+  const bool has_failed = run->has_failed() || run->has_given_up(keeps_restarting) ||
+                          (!context.container_failure.empty() && !run->was_signalled);
   if (is_over && has_failed && !run->has_fatal_line()) {
     log.has_script_failed = !run->has_etcd_lines() && !run->has_stack_trace &&
                             !StartsWithOneOf(run->last_line, kRecordPrefixes);
@@ -296,7 +318,7 @@ EtcdLog ParseEtcdLog(const std::vector<std::string>& texts, const LogContext& co
   const auto ended = std::span(runs).first(runs.size() - (context.is_running ? 1 : 0));
   log.was_signalled = !ended.empty() && ended.back().was_signalled;
   log.is_signalled_repeatedly = IsSignalledRepeatedly(ended, context);
-  log.keeps_restarting = KeepsRestarting(runs, context);
+  log.keeps_restarting = keeps_restarting;
   return std::move(run->result);
 }
 
