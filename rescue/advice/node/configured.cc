@@ -42,6 +42,17 @@ bool IsDefaultInUse(const DataDirectory& entry) {
   return entry.role == Role::kInUse && entry.evidence == Evidence::kUsualPlace;
 }
 
+// A pod may only have etcd in its name, and run a manager or a backup. It has no data in the default
+// directory without a volume for it. A mount of the node's whole root says nothing about that.
+bool LacksVolumeForDefault(const Said& found) {
+  const NodeKind& kind = *found.host.kind;
+  if (!found.manifest || !IsStaticPod(kind) || found.manifest->container == "etcd") return false;
+  return std::ranges::none_of(found.manifest->mounts, [&](const Mount& mount) {
+    const std::string path = NormalPath(mount.host_path);
+    return path != "/" && AreNested(path, found.host.PathOf(kind.data_directory));
+  });
+}
+
 // The lower the value, the more certain the entry is.
 auto RankOf(const DataDirectory& entry) {
   const bool is_used = entry.role == Role::kInUse || entry.role == Role::kNotMounted;
@@ -168,7 +179,7 @@ class ConfigurationReader {
     NoteFaults(found);
     if (HoldsMember(view_, path))
       return Add(Role::kInUse, Evidence::kUsualPlace, std::move(layout));
-    if (!found.faults.empty() || HasEntryFor(found)) {
+    if (!found.faults.empty() || HasEntryFor(found) || LacksVolumeForDefault(found)) {
       return Add(Role::kVacant, Evidence::kUsualPlace, std::move(layout));
     }
     const bool is_enabled = IsStarted(files, layout);
@@ -210,7 +221,10 @@ class ConfigurationReader {
       Layout layout = MakeLayout(*path, files, found);
       if (mount != nullptr) layout.covered_by = mount->what;
       const bool is_hidden = found.is_started_first || !layout.covered_by.empty();
-      const bool is_enabled = IsStarted(files, layout);
+      // A unit may run a container without a volume, whose data is then in its own layer.
+      const bool is_in_layer = found.host.container.is_known() && found.manifest &&
+                               FindMount(*found.manifest, found.manifest->data_dir) == nullptr;
+      const bool is_enabled = IsStarted(files, layout) && !is_in_layer;
       Add(is_hidden ? Role::kNotMounted : Role::kAwaited, Evidence::kConfiguration,
           std::move(layout), is_enabled);
     }

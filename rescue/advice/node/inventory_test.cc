@@ -65,6 +65,33 @@ TEST_CASE("AManifestWithHiddenFlagsStartsOnlyOneEtcd") {
   CHECK(machine.Search({"/var/lib/etcd"}).All() == Paths{"/var/lib/etcd"});
 }
 
+TEST_CASE("APodThatOnlyManagesEtcdHasNoDataDirectory") {
+  for (const char* const command :
+       {"/bin/sh, -c, exec /etcd-manager", "/go-runner, --log-file=l"}) {
+    const SearchedMachine machine;
+    machine.Add("etc/kubernetes/manifests/etcd-main.manifest",
+                fmt::format("kind: Pod\nmetadata: {{name: etcd-manager-main}}\nspec:\n"
+                            "  containers:\n  - name: etcd-manager\n    command: [{}]\n"
+                            "    volumeMounts: [{{name: r, mountPath: /rootfs}}]\n"
+                            "  volumes: [{{name: r, hostPath: {{path: /}}}}]\n",
+                            command));
+    CHECK(machine.Search().All().empty());
+    machine.Add("mnt/master-vol-1/state", "Token1");
+    CHECK(machine.Search({"/mnt/master-vol-1/data/Token1"}).All() ==
+          Paths{"/mnt/master-vol-1/data/Token1"});
+  }
+}
+
+TEST_CASE("AUnitThatRunsAContainerWithoutAVolumeIsNoSecondEtcd") {
+  const SearchedMachine machine;
+  machine.Add("etc/systemd/system/etcd.service",
+              "[Service]\nExecStart=/usr/bin/docker run --name kv image etcd --data-dir=/data\n");
+  machine.Add("etc/systemd/system/multi-user.target.wants/etcd.service");
+  const std::vector<Running> running = {{{}, "var/lib/docker/overlay2/1/merged/data", "", {}, 9}};
+  CHECK(TakeInventory(*machine.View(), {.running = running}).All() ==
+        Paths{"/" + running.front().data_directory});
+}
+
 TEST_CASE("TheDiskIsNotScannedIfTheConfigurationLeadsToData") {
   const SearchedMachine machine;
   machine.EnableEtcd("--data-dir=/srv/kv");

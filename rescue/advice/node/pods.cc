@@ -138,21 +138,20 @@ std::vector<std::string> DistinctVolumesOf(const FileView& root, const FoundPod&
   return volumes;
 }
 
-// Returns the top of the only volume that can be meant for data.
-std::optional<std::string> FindDataVolume(const FileView& root, std::vector<std::string> volumes) {
-  const auto erase_unless_all = [&](std::string_view type) {
-    const auto has_type = [&](const std::string& volume) { return volume.contains(type); };
-    if (!std::ranges::all_of(volumes, has_type)) std::erase_if(volumes, has_type);
-  };
-  erase_unless_all("/kubernetes.io~empty-dir/");
+bool IsEmptyDir(const std::string& volume) { return volume.contains("/kubernetes.io~empty-dir/"); }
+
+// Returns the tops of the volumes that can be meant for data.
+std::vector<std::string> FindDataVolumes(const FileView& root, std::vector<std::string> volumes) {
+  if (!std::ranges::all_of(volumes, IsEmptyDir)) std::erase_if(volumes, IsEmptyDir);
   if (volumes.size() == 2 && LastName(volumes[1]).starts_with(LastName(volumes[0]) + "_")) {
     volumes.pop_back();
   }
-  if (volumes.size() != 1) return std::nullopt;
-  if (!volumes[0].contains("/kubernetes.io~csi/")) return volumes[0];
-  // Without it, the volume is not attached.
-  const std::string mount = JoinPath(volumes[0], "mount");
-  return root.Stat(mount) ? std::optional(mount) : std::nullopt;
+  for (std::string& volume : volumes) {
+    if (volume.contains("/kubernetes.io~csi/")) volume = JoinPath(volume, "mount");
+  }
+  // A volume that is not attached may be the one with the data.
+  const auto is_attached = [&](const std::string& volume) { return root.Stat(volume).has_value(); };
+  return std::ranges::all_of(volumes, is_attached) ? volumes : std::vector<std::string>();
 }
 
 // A pod that only has etcd in its name, such as a backup job, has no such directory.
@@ -175,6 +174,23 @@ std::optional<PodData> FindAwaitedPlace(const FileView& root, const FoundPod& fo
   }
   if (inside == kBitnamiData || inside.ends_with(".etcd")) return below(LastName(inside));
   return PodData{volume, false, inside};
+}
+
+// Returns the places where a pod without data may expect it. Of several volumes, the one counts that
+// has the end of etcd's path, unless another one has that too, or is empty like a new volume.
+std::vector<PodData> FindAwaitedPlaces(const FileView& root, const FoundPod& found) {
+  std::vector<PodData> possible;
+  std::vector<PodData> with_path;
+  bool is_any_empty = false;
+  for (const std::string& volume : FindDataVolumes(root, DistinctVolumesOf(root, found))) {
+    const auto place = FindAwaitedPlace(root, found, volume);
+    if (!place) continue;
+    possible.push_back(*place);
+    if (place->directory != volume && root.Stat(place->directory)) with_path.push_back(*place);
+    const auto is_used = [](const DirectoryEntry& entry) { return entry.name != "lost+found"; };
+    is_any_empty = is_any_empty || std::ranges::none_of(EntriesOf(root, volume), is_used);
+  }
+  return with_path.size() == 1 && !is_any_empty ? with_path : possible;
 }
 
 // Returns the text between `before` and the next quote, in the last line that has it.
@@ -237,13 +253,13 @@ std::vector<PodData> FindPodData(const FileView& root) {
   for (const FoundPod& found : ListPods(root)) {
     // The volumes of other pods are not touched, because a network volume may hang.
     if (!found.mentions_etcd) continue;
-    const std::vector<std::string> volumes = DistinctVolumesOf(root, found);
     std::vector<PodData> own;
-    for (const std::string& volume : volumes) {
+    for (const std::string& volume : DistinctVolumesOf(root, found)) {
       if (const auto data = FindDataIn(root, volume)) own.push_back({*data});
     }
-    if (const auto volume = own.empty() ? FindDataVolume(root, volumes) : std::nullopt) {
-      if (auto awaited = FindAwaitedPlace(root, found, *volume)) own.push_back(*std::move(awaited));
+    if (own.empty()) {
+      own = FindAwaitedPlaces(root, found);
+      if (own.size() > 1) continue;  // FindPodsWithoutData lists them.
     }
     std::ranges::copy_if(own, std::back_inserter(all),
                          [&](const PodData& one) { return !compat::Contains(all, one); });
@@ -290,12 +306,16 @@ std::optional<EtcdPod> PodOfDirectory(const FileView& root, std::string_view dat
 std::vector<EtcdPod> FindPodsWithoutData(const FileView& root) {
   std::vector<EtcdPod> pods;
   for (const FoundPod& found : ListPods(root)) {
-    const auto may_have_data = [&](const std::string& volume) {
-      return !volume.contains("/kubernetes.io~empty-dir/") || FindDataIn(root, volume);
-    };
-    if (found.mentions_etcd && !IsStatic(found.pod) &&
-        std::ranges::none_of(VolumesOf(root, found), may_have_data) &&
-        !ReadLoggedStart(root, found.pod).data_dir.empty()) {
+    if (!found.mentions_etcd || IsStatic(found.pod)) continue;
+    const std::vector<std::string> volumes = VolumesOf(root, found);
+    const auto has_data = [&](const std::string& it) { return FindDataIn(root, it).has_value(); };
+    if (std::ranges::any_of(volumes, has_data)) continue;
+    const std::vector<PodData> places = FindAwaitedPlaces(root, found);
+    if (places.size() > 1) {
+      EtcdPod& pod = pods.emplace_back(found.pod);
+      for (const PodData& place : places) pod.candidates.push_back(place.directory);
+    } else if (std::ranges::all_of(volumes, IsEmptyDir) &&
+               !ReadLoggedStart(root, found.pod).data_dir.empty()) {
       pods.push_back(found.pod);
     }
   }

@@ -13,6 +13,8 @@ struct EtcdPod {
   std::string uid;
   std::string directory;      // kubelet's, which has its volumes and its hosts file; may be empty
   std::string log_directory;  // of its etcd container, with one file for each start
+  // From FindPodsWithoutData: the data directory on each volume, if several could be meant.
+  std::vector<std::string> candidates = {};
 
   bool operator==(const EtcdPod&) const = default;
 };

@@ -43,6 +43,33 @@ TEST_CASE("AnEmptyVolumeHasThePlaceThatEtcdWillRead") {
   CHECK(FindPodData(*worker.View()) == std::vector<PodData>{{volume + "/data", false}});
 }
 
+TEST_CASE("OfTwoVolumesWithoutDataOneIsChosenOnlyByEtcdsPath") {
+  const testing::Volume worker;
+  const std::string data = "var/lib/kubelet/pods/u-1/volumes/kubernetes.io~csi/pvc-1/mount";
+  const std::string backups = "var/lib/kubelet/pods/u-1/volumes/kubernetes.io~nfs/restore";
+  worker.Add("var/log/pods/shop_etcd-0_u-1/etcd/0.log",
+             R"({"msg":"starting an etcd server","data-dir":"/bitnami/etcd/data"})");
+  worker.Add(data + "/lost+found/file");
+  worker.Add(backups + "/db");
+  const auto is_listed = [&] {
+    const std::vector<EtcdPod> pods = FindPodsWithoutData(*worker.View());
+    return FindPodData(*worker.View()).empty() && pods.size() == 1 &&
+           pods.front().candidates == std::vector{data + "/data", backups + "/data"};
+  };
+  CHECK(is_listed());
+  SECTION("one has the path") {
+    worker.Add(data + "/data/new_member_envs");
+    CHECK(FindPodData(*worker.View()) == std::vector<PodData>{{data + "/data", false}});
+    CHECK(FindPodsWithoutData(*worker.View()).empty());
+  }
+  SECTION("the backups happen to have it") {
+    worker.Add(backups + "/data/db");
+    CHECK(is_listed());
+    worker.Add(data + "/data/new_member_envs");
+    CHECK(is_listed());
+  }
+}
+
 TEST_CASE("ThePartialRestoreOfASidecarIsNotTheMember") {
   const testing::Volume worker;
   const std::string volume = "var/lib/kubelet/pods/u-1/volumes/kubernetes.io~csi/pvc-1/mount";
