@@ -138,16 +138,19 @@ void ReadService(const NodeFiles& files, std::string_view service, Said& said) {
   const std::string script = unit->command.empty() || files.IsTooLarge(unit->command.front())
                                  ? ""
                                  : files.Text(unit->command.front()).value_or("");
+  std::string place = unit->path;
   if (script.starts_with("#!")) {
+    place = unit->command.front();
     unit->environment["@"] =
         fmt::format("{}", fmt::join(unit->command.begin() + 1, unit->command.end(), " "));
     unit->command = {"sh", "-c", script};
   }
-  Manifest manifest = ManifestOf(unit->command, unit->environment, unit->path);
+  Manifest manifest = ManifestOf(unit->command, unit->environment, place);
   for (auto& [flag, where] : manifest.where) {
-    const auto file = unit->places.find(where.name);
-    if (file != unit->places.end()) where.place = file->second;
+    if (std::string file = FileOfSetting(*unit, where.name); !file.empty())
+      where.place = std::move(file);
   }
+  manifest.variables_file = unit->variables_file;
   manifest.directory = unit->directory;
   // A service starts in the root directory, but a script may change to another one.
   const bool has_no_script = !unit->command.empty() && unit->command.front() == manifest.program;

@@ -139,15 +139,20 @@ Layout MakeLayout(std::string path, const NodeFiles& files, const Said& found) {
   return layout;
 }
 
-std::string PlaceOfFlags(const Layout& layout) {
-  if (layout.manifest.ends_with("/config.v2.json") ||
-      layout.manifest.ends_with("/userdata/config.json")) {
+std::string PlaceOfFlags(const Layout& layout, const Origin& origin) {
+  if (layout.manifest.empty()) return {};
+  std::string file = origin.place.starts_with('/') ? origin.place : "/" + layout.manifest;
+  if (file.ends_with("/config.v2.json") || file.ends_with("/userdata/config.json")) {
     return fmt::format(
         "the Compose file, unit or command that creates container {}, and create it again{}",
         Printable(layout.host.container.value, 80),
         layout.host.in_layer.empty() ? "" : " only after its data has been copied to a volume");
   }
-  return layout.manifest.empty() ? "" : "/" + layout.manifest;
+  // An upgrade overwrites the unit of a package. Its EnvironmentFile= overrides its variables.
+  if (!file.contains("/lib/systemd/")) return file;
+  if (layout.etcd && !layout.etcd->variables_file.empty() && !origin.name.starts_with("--"))
+    return layout.etcd->variables_file;
+  return fmt::format("a drop-in (`systemctl edit {}`)", ShellWord(layout.host.unit.value));
 }
 
 Supervision SupervisionOf(const NodeKind& kind, const Layout* layout) {

@@ -65,9 +65,9 @@ struct Layout {
   bool operator==(const Layout&) const = default;
 };
 
-// Where the operator changes etcd's flags, to follow the word "in"; empty if unknown. For a
-// container that is not `manifest`, which is only the runtime's record.
-std::string PlaceOfFlags(const Layout& layout);
+// Where the operator changes the setting of this origin, or else etcd's flags, to follow the word
+// "in"; empty if unknown. It is never a container runtime's record, or the unit of a package.
+std::string PlaceOfFlags(const Layout& layout, const Origin& origin = {});
 
 // Finds the data directory of a volume. Where etcd's manifest names another place than the layout's
 // default, the manifest wins (its --data-dir followed through its hostPath volumes). `named` is the

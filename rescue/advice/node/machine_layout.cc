@@ -106,11 +106,14 @@ Layout LayoutOnMachine(const FileView& root, std::string_view data_directory,
   if (layout.pod) NoteGuessedPlace(root, layout);
   if (runs != running.end()) {
     const std::optional<Manifest> configured = std::exchange(layout.etcd, runs->manifest);
-    // The quota is changed in the file that sets it. Setting it a second time would stop etcd.
-    const std::string quota = "quota-backend-bytes";
-    if (configured && configured->where.contains(quota) &&
-        configured->quota_backend_bytes == runs->manifest.quota_backend_bytes) {
-      layout.etcd->where[quota] = configured->where.at(quota);
+    // A setting is changed in the file that it comes from, which the process does not tell.
+    if (configured) {
+      layout.etcd->settings_file = configured->settings_file;
+      layout.etcd->variables_file = configured->variables_file;
+      for (const auto& [flag, origin] : configured->where) {
+        if (flag != "config-file" && origin.place.starts_with('/'))
+          layout.etcd->where[flag] = origin;
+      }
     }
     // A flag that was added since the start takes effect at the next one.
     if (configured && configured->force_new_cluster) layout.etcd->force_new_cluster = true;

@@ -241,16 +241,16 @@ void TakeFlags(const Variables& flags, std::string_view place, Settings& setting
 }
 
 void TakeValues(Manifest& manifest, const Settings& settings) {
+  for (const auto& [flag, setting] : settings) manifest.where[flag] = setting.where;
   const auto value = [&](const std::string& flag) {
     const auto it = settings.find(flag);
     if (it == settings.end()) return std::string();
-    const auto& [text, where] = it->second;
+    const std::string& text = it->second.value;
     if (text.find("$(") != std::string::npos || text.find("${") != std::string::npos) {
       manifest.notes.push_back(fmt::format(
           "--{} is {}, which can be resolved only in the running cluster", flag, Printable(text)));
       return std::string();
     }
-    manifest.where[flag] = where;
     return text;
   };
   manifest.name = value("name");

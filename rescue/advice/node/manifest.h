@@ -65,6 +65,7 @@ struct Manifest {
   std::string directory;       // where it is started: relative paths begin there
   std::string config_file;     // --config-file: etcd then ignores all other flags
   std::string settings_file;   // on the node: the --config-file that these values were read from
+  std::string variables_file;  // on the node: a unit's EnvironmentFile=
   bool shell_command = false;  // started in a way that hides its flags
   std::vector<Mount> mounts;
   // Settings that name other nodes, for NodeKind::members: "ALL_ETCD_ENDPOINTS".

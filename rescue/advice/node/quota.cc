@@ -63,21 +63,21 @@ std::string HowToSetQuota(const Layout* layout, std::uint64_t bytes) {
   }
   if (!layout->etcd) return anywhere;
   const Manifest& etcd = *layout->etcd;
-  if (const std::string place = PlaceOfFlags(*layout);
-      etcd.config_file.empty() && !place.empty() && !place.starts_with('/')) {
-    return fmt::format("set --{}={} in {}", kQuotaFlag, bytes, place);
+  if (const std::string& file = etcd.settings_file.empty() ? etcd.config_file : etcd.settings_file;
+      !file.empty() && !etcd.where.contains(std::string(kQuotaFlag))) {
+    return QuotaInFile(ManifestForm::kYaml, Printable(file, 200), bytes);
   }
-  if (const auto where = etcd.where.find(std::string(kQuotaFlag));
-      where != etcd.where.end() && where->second.place.contains('/')) {
-    const bool is_unit = where->second.place.contains(".service");
-    return fmt::format("set {} to {}{}", Printable(where->second.Text(), 200), bytes,
-                       is_unit ? ", then run `systemctl daemon-reload`" : "");
+  const auto where = etcd.where.find(std::string(kQuotaFlag));
+  const Origin origin = where == etcd.where.end() ? Origin() : where->second;
+  const std::string place = Printable(PlaceOfFlags(*layout, origin), 400);
+  if (place.empty()) return anywhere;
+  if (!place.starts_with('/')) return fmt::format("set --{}={} in {}", kQuotaFlag, bytes, place);
+  if (origin.place.starts_with('/')) {
+    return fmt::format("set {} to {}{}", Origin{origin.name, place}.Text(), bytes,
+                       place.contains(".service") ? ", then run `systemctl daemon-reload`" : "");
   }
-  if (!etcd.config_file.empty()) {
-    return QuotaInFile(ManifestForm::kYaml, Printable(etcd.config_file, 200), bytes);
-  }
-  if (layout->manifest.empty()) return anywhere;
-  return QuotaInFile(kind.form, "/" + Printable(layout->manifest, 200), bytes);
+  return QuotaInFile(place == etcd.variables_file ? ManifestForm::kVariables : kind.form, place,
+                     bytes);
 }
 
 }  // namespace rescue::node

@@ -65,6 +65,7 @@ class Reader {
   // Also looks for faults. `path` is on the node.
   void TakeFile(const std::string& path, bool is_drop_in) {
     const auto text = ReadSettingsText(files_, path, unit_.faults);
+    file_ = path;
     for (const UnitLine& line : SplitUnit(text.value_or(""))) {
       const auto fault = FindFaultInUnit(ShownPath(files_, path), line, is_drop_in);
       if (TakeLine(line.text) == "ExecStart" && !(fault && fault->is_ignored)) {
@@ -133,6 +134,7 @@ class Reader {
       if (const auto fault = FindFaultInVariables(ShownPath(files_, file), text)) {
         unit_.faults.push_back(*fault);
       }
+      unit_.variables_file = file;
       for (auto& [variable, value] : ReadVariableLines(text)) {
         unit_.environment[variable] = value;
         unit_.places[variable] = file;
@@ -159,7 +161,8 @@ class Reader {
     const std::string_view key = Trimmed(line.substr(0, equals));
     const std::string value = WithSpecifiers(Trimmed(line.substr(equals + 1)), service_, files_);
     if (key == "ExecStart" || key == "Exec") {
-      start_ = value;
+      start_ = unit_.start = value;
+      if (!file_.empty()) unit_.places["ExecStart"] = file_;
     } else if (key == "Type") {
       is_oneshot_ = value == "oneshot";
     } else if (key == "Image") {
@@ -189,6 +192,7 @@ class Reader {
         for (const std::string& word : command) {
           const std::size_t at = std::min(word.find('='), word.size());
           unit_.environment[word.substr(0, at)] = word.substr(std::min(at + 1, word.size()));
+          unit_.places[word.substr(0, at)] = file_;
         }
       }
     }
@@ -198,6 +202,7 @@ class Reader {
   const NodeFiles& files_;
   std::string_view service_;
   Unit unit_;
+  std::string file_;  // that is being read
   std::string start_;
   std::string image_;
   std::string container_;
@@ -230,6 +235,12 @@ std::optional<Unit> ReadScript(const NodeFiles& files, std::string_view path) {
     unit.supervision.starts_at_boot = Fact::Yes();
   }
   return unit;
+}
+
+// Go accepts a flag with one dash too.
+bool HasFlag(std::string_view word, std::string_view flag) {
+  return word.substr(0, word.find('=')).ends_with(flag.substr(1)) &&
+         word.substr(0, word.find(flag.substr(1))).find_first_not_of("\"'-") == std::string::npos;
 }
 
 }  // namespace
@@ -273,6 +284,27 @@ std::optional<Unit> ReadUnit(const NodeFiles& files, std::string_view service) {
   // Another unit may pull in one that is not enabled.
   if (IsEnabled(files, service)) unit.supervision.starts_at_boot = Fact::Yes();
   return unit;
+}
+
+std::string FileOfSetting(const Unit& unit, const std::string& name) {
+  const auto file_of = [&](const std::string& key) {
+    return unit.places.contains(key) ? unit.places.at(key) : "";
+  };
+  if (!name.starts_with("--")) return file_of(name);
+  const auto words = WordsOf(unit.start);
+  for (auto word = words.begin(); word != words.end(); ++word) {
+    if (!HasFlag(*word, name)) continue;
+    const std::string& value = word->contains('=') || word + 1 == words.end() ? *word : word[1];
+    for (const auto& [variable, file] : unit.places) {
+      if (value.contains("${" + variable + "}") || value.contains("$" + variable)) return file;
+    }
+    return file_of("ExecStart");
+  }
+  for (const auto& [variable, value] : unit.environment) {
+    const auto is_flag = [&](const std::string& word) { return HasFlag(word, name); };
+    if (std::ranges::any_of(WordsOf(value), is_flag)) return file_of(variable);
+  }
+  return {};
 }
 
 bool IsEnabled(const NodeFiles& files, std::string_view service) {
