@@ -1,5 +1,6 @@
 // Causes in the cluster's membership and quorum.
 #include "rescue/advice/causes/detectors.h"
+#include "rescue/common/base/step_list.h"
 
 namespace rescue::causes {
 namespace {
@@ -125,6 +126,29 @@ Detected PeersUnresolved(const Situation& s) {
   return WithRecovery(s, std::move(cause));
 }
 
+Detected Learner(const Situation& s) {
+  if (!s.serves || !s.IsListedAsLearner(s.self.member) || s.IsRejoinUnfinished()) return {};
+  Cause cause{.severity = Severity::kDegraded,
+              .summary = fmt::format("etcd on {} is a learner, so it rejects its clients.", s.name),
+              .evidence = "it was added to the cluster, and has not been promoted to a voter",
+              .note = Say("ignore this if it is joining right now, or is meant to stay a learner")};
+  if (compat::Contains(s.commands.rejoin, Action::kRejoin, &Step::action)) {
+    if (s.home != nullptr) return WithRejoin(s, std::move(cause));
+    cause.steps = s.commands.rejoin;
+    return cause;
+  }
+  // The distribution's own procedure would replace the member, which a learner rarely needs.
+  if (s.home != nullptr && s.commands.has_etcdctl && s.commands.is_etcdctl_portable) {
+    cause.steps = Promotion(s, s.self.member, s.commands.etcdctl_of_others);
+    cause.steps.back().place = StepPlace::On(NameOf(s.home->member));
+    return cause;
+  }
+  cause.steps = Say("wait a few minutes for the distribution to promote it", Action::kWait);
+  cause.note = {Heading("if it stays a learner, replace it")};
+  Append(cause.note, s.commands.rejoin);
+  return cause;
+}
+
 Detected HiddenLearner(const Situation& s) {
   const std::vector<std::uint64_t>& hidden = s.data.hidden_learners;
   if (hidden.empty() || !s.serves || s.home == nullptr) return {};
@@ -156,8 +180,9 @@ Detected MemberDown(const Situation& s) {
   const MemberState& first = s.StateOf(missing.front());
   Cause cause{
       .severity = Severity::kDegraded,
-      .summary = fmt::format("etcd on {} works, but its cluster has lost redundancy: {} {}.",
-                             s.name, NameOf(first.member), DescribeAbsence(s, first)),
+      .summary = fmt::format("etcd on {} works, but {} {} {}.", s.name,
+                             left == s.voters ? "the learner" : "its cluster has lost redundancy:",
+                             NameOf(first.member), DescribeAbsence(s, first)),
       .evidence = fmt::format("{} of {} {} available, and quorum requires {}", left,
                               Plural(s.voters, "# voting member", "# voting members"),
                               Plural(left, "is", "are"), s.voters / 2 + 1),

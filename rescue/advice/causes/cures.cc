@@ -198,6 +198,11 @@ Steps WithEtcdctl(const Situation& s, Step step) {
   return steps;
 }
 
+Steps Promotion(const Situation& s, const raftlog::Member& learner, const std::string& etcdctl) {
+  return WithEtcdctl(s, {.command = fmt::format("{} member promote {}", etcdctl,
+                                                raftlog::FormatMemberId(learner.id))});
+}
+
 // Names come from disk, so they may be equal, or look like a path or an option.
 std::string ReportFileOf(std::string name, std::vector<std::string>& taken) {
   const auto is_odd = [](unsigned char c) { return std::isalnum(c) == 0 && c != '-'; };
@@ -224,9 +229,16 @@ Steps NoteBeforeStart(const etcd::OwnPart& part, const std::string& name, const 
           {.command = RescueCommand("deleted", "", {{"--from", file}}), .place = place}};
 }
 
-std::string InConfiguration(const Situation& s) {
-  return s.configuration.file.empty() ? "in etcd's configuration"
-                                      : "in " + Printable(s.configuration.file, 200);
+std::string InConfiguration(const Situation& s, std::string_view suffix) {
+  std::vector<std::string> places;
+  for (const auto& [setting, place] : s.configuration.places) {
+    if (!suffix.empty() && setting.ends_with(suffix) && !compat::Contains(places, place))
+      places.push_back(place);
+  }
+  const std::string text = places.empty() ? s.configuration.file : JoinWithAnd(places);
+  if (text.empty()) return "in etcd's configuration";
+  const bool needs_reload = text.contains("/systemd/") && !s.is_copy;
+  return "in " + Printable(text, 400) + (needs_reload ? ", and run `systemctl daemon-reload`" : "");
 }
 
 Steps DiagnoseOn(const raftlog::Member& member) {

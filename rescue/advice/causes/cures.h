@@ -41,6 +41,9 @@ std::string AdminCommand(const Situation& s, Admin task);
 // Returns a step that runs etcdctl, after the way to get it on a node that comes without.
 Steps WithEtcdctl(const Situation& s, Step step);
 
+// Returns the steps that promote a learner. `etcdctl` must ask a voter.
+Steps Promotion(const Situation& s, const raftlog::Member& learner, const std::string& etcdctl);
+
 // Returns the name under which a member's report is saved, and adds it to `taken`.
 std::string ReportFileOf(std::string name, std::vector<std::string>& taken);
 // The same for a copy of its database.
@@ -49,8 +52,8 @@ std::string SnapshotFileOf(std::string name);
 // which may replace its data. `target` names that data for this program.
 Steps NoteBeforeStart(const etcd::OwnPart& part, const std::string& name, const std::string& target,
                       const StepPlace& place = {});
-// "in /etc/default/etcd"
-std::string InConfiguration(const Situation& s);
+// "in /etc/default/etcd": where those of Configuration::places are changed that end with `suffix`.
+std::string InConfiguration(const Situation& s, std::string_view suffix);
 // For a problem that is best seen from another member's node.
 Steps DiagnoseOn(const raftlog::Member& member);
 // For an etcd that is stopped from outside.

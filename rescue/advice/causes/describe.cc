@@ -39,6 +39,11 @@ std::string DescribeCluster(const Situation& situation, std::string_view after_l
   AddByReason(situation, Joined({situation.silent, situation.stopped, situation.unreachable}), "",
               parts);
   AddByReason(situation, situation.not_asked, "not checked, ", parts);
+  Members learners;
+  for (const MemberState& other : situation.others) {
+    if (other.member.is_learner) learners.push_back(other.member);
+  }
+  add(learners, "is a learner", "are learners");
   if (!parts.empty()) return fmt::format("{}", fmt::join(parts, "; "));
   return situation.knows_members() ? situation.name + " is the only member" : "";
 }

@@ -60,6 +60,7 @@ Detected MemberRemoved(const Situation& s);
 Detected MemberNeverStarted(const Situation& s);
 Detected QuorumLost(const Situation& s);
 Detected PeersUnresolved(const Situation& s);
+Detected Learner(const Situation& s);
 Detected HiddenLearner(const Situation& s);
 Detected MemberDown(const Situation& s);
 

@@ -39,16 +39,48 @@ void AddLogEvidence(const Row& row, const Log& log, Cause& cause) {
 }
 
 // The node itself has to be put right before its member can be started, recovered or replaced.
-constexpr std::string_view kObstacles[] = {
-    "data-unreadable",      "files-deleted",   "no-volume",     "other-directory",
-    "data-locked",          "disk-full",       "wrong-version", "certificate-missing",
-    "cloned-member",        "unknown-flag",    "v2-data",       "certificate-expired",
-    "certificate-mismatch", "force-flag-left", "better-copy",   "configuration-invalid"};
+constexpr std::string_view kObstaclesOfNode[] = {
+    "data-unreadable",     "no-volume",       "other-directory",      "data-locked",
+    "disk-full",           "wrong-version",   "certificate-missing",  "unknown-flag",
+    "certificate-expired", "force-flag-left", "certificate-mismatch", "configuration-invalid"};
+// These concern the data, so a new member would not have them.
+constexpr std::string_view kObstaclesOfData[] = {"files-deleted", "cloned-member", "v2-data",
+                                                 "better-copy"};
 
 bool IsObstacle(const Situation& s, const Cause& cause) {
-  const bool is_in_node = compat::Contains(kObstacles, cause.code) ||
+  const bool is_in_node = compat::Contains(kObstaclesOfNode, cause.code) ||
+                          compat::Contains(kObstaclesOfData, cause.code) ||
                           (cause.code == "unfinished-repair" && s.access.unfinished_apply);
   return is_in_node && cause.severity == Severity::kOutage && !cause.Does(Action::kCompare);
+}
+
+// Whether a new member would fail on this node for the same reason.
+bool OutlastsReplacement(const Situation& s, const Cause& cause) {
+  if (cause.code == "address-in-use") return true;
+  // A file with a read error can be left behind.
+  if (cause.code == "data-unreadable" && !s.access.unreadable.empty()) return false;
+  // Another member's certificate can wait, and a distribution issues new ones to a new member.
+  const auto is_own = [](const CertificateProblem& problem) { return problem.member.empty(); };
+  if (cause.code.starts_with("certificate-") &&
+      (s.configuration.is_generated || std::ranges::none_of(s.certificates, is_own))) {
+    return false;
+  }
+  return IsObstacle(s, cause) && compat::Contains(kObstaclesOfNode, cause.code) &&
+         cause.cure != Cure::kRejoin;
+}
+
+// Returns how many causes have to be removed before the member is replaced, and puts those first.
+std::ptrdiff_t RankAboveReplacement(const Situation& s, std::vector<Cause>& causes) {
+  // A supervisor would start etcd after the correction, which must not happen on such data.
+  constexpr std::string_view kOtherHistory[] = {"cloned-member", "cluster-split",
+                                                "cluster-id-mismatch", "members-diverged"};
+  const auto must_not_run = [&](const Cause& cause) {
+    return compat::Contains(kOtherHistory, cause.code) && cause.severity == Severity::kOutage;
+  };
+  if (std::ranges::any_of(causes, must_not_run)) return 0;
+  const auto rest = std::ranges::stable_partition(
+      causes, [&](const Cause& cause) { return OutlastsReplacement(s, cause); });
+  return rest.begin() - causes.begin();
 }
 
 // Starting an intact member helps only if it is merely stopped, or lacks quorum. Causes that lead
@@ -68,15 +100,20 @@ std::string FindObstacle(const Situation& s, const std::vector<Cause>& causes, b
   return would_be_started && KeepsFromStarting(causes.front()) ? causes.front().summary : "";
 }
 
-// Returns the line with which etcd has exited, unless one of the causes accounts for it.
-std::string FindUnexplainedExit(const Situation& s, const std::vector<Cause>& causes) {
-  const auto explains = [&](const Cause& cause) {
-    return cause.code == "unknown" || s.DiedOf(cause.code) ||
-           (cause.code == "member-removed" && s.Logs(cause.code));
-  };
-  if (s.responds() || std::ranges::any_of(causes, explains)) return {};
-  if (s.log.last_fatal.empty() && s.DiedOf("disk-full")) return s.log.last_before_exit;
-  return s.log.last_fatal.empty() ? s.log.foreign_fatal : s.log.last_fatal;
+// Whether the line with which etcd has exited is one of the messages of this cause.
+bool IsKnownByExit(const Situation& s, const Cause& cause) {
+  return !s.log.has_script_failed &&
+         (s.DiedOf(cause.code) || (cause.code == "member-removed" && s.Logs(cause.code)));
+}
+
+// Quotes the last line of what has failed, in the evidence of the first cause.
+void QuoteLastError(const Situation& s, Diagnosis& diagnosis) {
+  Cause& first = diagnosis.causes.front();
+  if (s.responds() || IsKnownByExit(s, first)) return;
+  diagnosis.last_error = DescribeExit(s.log);
+  // These two consist of that quote.
+  if (diagnosis.last_error.empty() || first.code == "unknown" || first.code == "crash-loop") return;
+  first.evidence += (first.evidence.empty() ? "" : "; ") + diagnosis.last_error;
 }
 
 Steps AfterSaving(const Situation& s, Steps steps) {
@@ -155,9 +192,10 @@ MemberReport MakeReport(const Situation& s, const Steps& unguarded_rejoin,
   report.obstacle = FindObstacle(s, causes, report.is_intact);
   report.loss = data.repair.loss;
   report.start = s.commands.start;
-  if (const std::string line = FindUnexplainedExit(s, causes); !line.empty()) {
-    report.start.push_back(
-        {.sentence = "if it exits again, first remove the cause of its last error: " + line});
+  const auto explains_exit = [&](const Cause& cause) { return IsKnownByExit(s, cause); };
+  if (const std::string exit = DescribeExit(s.log);
+      !exit.empty() && !s.responds() && std::ranges::none_of(causes, explains_exit)) {
+    report.start.push_back({.sentence = "if it exits again, first remove the cause of " + exit});
   }
   if (s.commands.shut_down.empty()) {
     report.stop = AfterSaving(s, ConfirmedStop(s));
@@ -205,6 +243,7 @@ Diagnosis Diagnose(const Observations& observations) {
   diagnosis.checked = observations.checked;
   diagnosis.unchecked = observations.unchecked;
   diagnosis.confirmed_values = observations.data.confirmed_values;
+  if (observations.data.summary.has_failed_guards) diagnosis.warning = etcd::kFailedGuards;
   for (const Row& row : AllRows()) {
     auto cause = IsAsked(row, diagnosis.causes) ? row.detect(situation) : std::nullopt;
     if (!cause) continue;
@@ -218,6 +257,9 @@ Diagnosis Diagnose(const Observations& observations) {
   if (diagnosis.first().Does(Action::kCompare)) {
     std::ranges::stable_partition(diagnosis.causes,
                                   [&](const Cause& cause) { return IsObstacle(situation, cause); });
+  } else if (diagnosis.first().Does(Action::kRejoin) || diagnosis.first().cure == Cure::kRejoin ||
+             situation.IsRejoinUnfinished()) {
+    RankAboveReplacement(situation, diagnosis.causes);
   }
   if (observations.is_empty()) MentionOtherData(situation, diagnosis.causes.front());
   Cause& first = diagnosis.causes.front();
@@ -226,10 +268,7 @@ Diagnosis Diagnose(const Observations& observations) {
       !compat::Contains(first.steps, Destroys::kContainerLayer, &Step::destroys)) {
     first.note.push_back({.sentence = std::string(kDataInLayer)});
   }
-  if (const std::string line = FindUnexplainedExit(situation, diagnosis.causes); !line.empty()) {
-    first.evidence +=
-        fmt::format("{}the last fatal log line: {}", first.evidence.empty() ? "" : "; ", line);
-  }
+  QuoteLastError(situation, diagnosis);
   // Almost every cure ends etcd or replaces its pod, if only to change a flag.
   const bool only_refers =
       situation.serves && first.steps.size() == 1 && first.Does(Action::kDiagnose);
@@ -252,7 +291,31 @@ Diagnosis Diagnose(const Observations& observations) {
   return diagnosis;
 }
 
-Diagnosis DiagnoseLostPod(const std::string& name_space, const std::string& pod) {
+Status CheckNewMemberCanStart(const Observations& observations) {
+  const Situation situation(observations);
+  std::vector<Cause> causes = Diagnose(observations).causes;
+  // rejoin examines a lock itself, for longer.
+  std::erase_if(causes, [](const Cause& cause) { return cause.code == "data-locked"; });
+  if (RankAboveReplacement(situation, causes) == 0) return {};
+  const Cause& cause = causes.front();
+  Error error(ErrorKind::kRefused, "etcd-cannot-start",
+              cause.summary + (cause.evidence.empty() ? "" : " Evidence: " + cause.evidence),
+              "nothing was changed, because a new member would fail in the same way");
+  error.steps = cause.steps;
+  if (!cause.Does(Action::kDiagnose))
+    error.steps.push_back(OwnCommand(situation, Action::kDiagnose));
+  return Fail(std::move(error));
+}
+
+std::string DescribeExit(const Log& log) {
+  const std::string& fatal = log.last_fatal.empty() ? log.foreign_fatal : log.last_fatal;
+  if (!fatal.empty()) return "the last fatal log line: " + fatal;
+  if (!log.last_before_exit.empty()) return "the last log line: " + log.last_before_exit;
+  return log.supervisor_report.empty() ? "" : "the supervisor's report: " + log.supervisor_report;
+}
+
+Diagnosis DiagnoseLostPod(const std::string& name_space, const std::string& pod,
+                          const std::vector<std::string>& candidates) {
   Diagnosis diagnosis;
   diagnosis.member = Printable(pod);
   diagnosis.checked = {"processes", "this machine's disk"};
@@ -265,6 +328,8 @@ Diagnosis DiagnoseLostPod(const std::string& name_space, const std::string& pod)
                   .command = fmt::format("kubectl -n {} describe pod {}", ShellWord(name_space),
                                          ShellWord(pod)),
                   .action = Action::kLook}}}};
+  for (const std::string& path : candidates)
+    diagnosis.causes.front().details.push_back("it may be meant to use /" + Printable(path, 400));
   return diagnosis;
 }
 
@@ -292,6 +357,7 @@ nlohmann::json ToJson(const Diagnosis& diagnosis) {
   if (!first.if_yes.empty()) document["if_yes"] = rescue::ToJson(first.if_yes);
   if (!diagnosis.confirmed_values.empty())
     document["confirmed_values"] = diagnosis.confirmed_values;
+  if (!diagnosis.warning.empty()) document["warning"] = diagnosis.warning;
   if (!diagnosis.launch.empty()) document["launch"] = diagnosis.launch;
   if (!diagnosis.data.empty()) document["data"] = diagnosis.data;
   if (diagnosis.report) document["member_data"] = ToJson(*diagnosis.report);

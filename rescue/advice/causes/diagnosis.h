@@ -46,6 +46,10 @@ struct Diagnosis {
   std::string cluster;  // the state of the other members, in one line
   std::string data;     // this member's position, and what a repair would lose; may be empty
   std::string launch;   // how this program is run for the first cause's steps, without a shell
+  std::string warning;  // about the data, whatever the cause is; may be empty
+  // Quotes the line with which etcd or its start script has failed, unless the first cause is known
+  // by that line. That cause's evidence has it too.
+  std::string last_error;
   std::optional<MemberReport> report;  // for `compare`; absent for a copy or a disk
   bool serves = false;                 // it is proven that this member has a leader
   std::vector<std::string> checked;
@@ -62,8 +66,16 @@ inline constexpr std::string_view kDataInLayer =
 
 Diagnosis Diagnose(const Observations& observations);
 
-// For a pod whose etcd was not seen running, and whose data was not found.
-Diagnosis DiagnoseLostPod(const std::string& name_space, const std::string& pod);
+// Refuses with "etcd-cannot-start" if the diagnosis has a cause that a new member would have too.
+Status CheckNewMemberCanStart(const Observations& observations);
+
+// Quotes the line with which etcd or its start script has failed. Empty if there is none.
+std::string DescribeExit(const Log& log);
+
+// For a pod whose etcd was not seen running, and whose data was not found. `candidates` are the
+// places on its volumes.
+Diagnosis DiagnoseLostPod(const std::string& name_space, const std::string& pod,
+                          const std::vector<std::string>& candidates);
 
 nlohmann::json ToJson(const Diagnosis& diagnosis);
 

@@ -486,10 +486,139 @@ TEST_CASE("AVariableThatConflictsWithAFlagIsNamed") {
     seen.log.lines = {line};
     seen.log.last_fatal = "conflicting environment variable is shadowed";
     seen.configuration.file = "/etc/etcd.service";
-    seen.configuration.variable_files = {{"ETCD_DATA_DIR", "/etc/etcd.env"}};
+    seen.configuration.places = {{"ETCD_DATA_DIR", "/etc/etcd.env"}};
     CHECK(TextOf(Diagnose(seen).first().steps)
               .contains("ETCD_DATA_DIR in /etc/etcd.env: remove --data-dir in /etc/etcd.service"));
   }
+}
+
+TEST_CASE("ARejectedSettingIsCorrectedInTheFileThatItComesFrom") {
+  const auto next = [](const char* line, const char* settings_file = "") {
+    Observations seen = Stopped({});
+    seen.log.lines = {seen.log.last_fatal = line};
+    seen.configuration.file = "/etc/other";
+    seen.configuration.settings_file = settings_file;
+    seen.configuration.places = {{"--quota-backend-bytes", "/etc/etcd.env"},
+                                 {"--enable-v2", "/etc/systemd/system/etcd.service.d/v2.conf"},
+                                 {"ExecStart", "/etc/start"}};
+    return TextOf(Diagnose(seen).first().steps);
+  };
+  constexpr const char* kValue =
+      R"(invalid value "8GB" for flag -quota-backend-bytes: parse error)";
+  CHECK(next(kValue).contains("in /etc/etcd.env;"));
+  CHECK(next(kValue, "/etc/etcd.yml").contains("in /etc/start;"));
+  CHECK(next(R"(invalid value "8GB" for ETCD_QUOTA_BACKEND_BYTES: no)")
+            .contains("in /etc/etcd.env;"));
+  CHECK(next("flag provided but not defined: -enable-v2")
+            .contains("etcd.service.d/v2.conf, and run `systemctl daemon-reload`"));
+  CHECK(next("flag provided but not defined: -v2").contains("in /etc/other;"));
+}
+
+TEST_CASE("ALearnerIsNeverHealthyAndItsVotersNameIt") {
+  Observations seen = Running(Reach::kHasLeader, {Reach::kHasLeader, Reach::kHasLeader});
+  seen.commands.etcdctl = "etcdctl";
+  seen.commands.etcdctl_of_others = "etcdctl --endpoints=other";
+  SECTION("on a voter") {
+    seen.others.back().member.is_learner = true;
+    const Diagnosis diagnosis = Diagnose(seen);
+    CHECK(diagnosis.is_healthy());
+    CHECK(TextOf(diagnosis.first().steps).starts_with("the cluster has 2 voters"));
+    CHECK(diagnosis.first().steps.back().command.text() == "etcdctl member promote a3");
+    CHECK(diagnosis.cluster.ends_with("m3 is a learner"));
+    seen.others.back().reach = Reach::kDown;
+    CHECK(Diagnose(seen).first().summary == "etcd on m1 works, but the learner m3 is down.");
+  }
+  SECTION("on its own node") {
+    seen.self.member.is_learner = true;
+    for (MemberState& other : seen.others) other.members.front().is_learner = true;
+    CHECK(Diagnose(seen).first().code == "learner");
+    CHECK(Diagnose(seen).first().cure == Cure::kRejoin);
+    seen.commands.rejoin = {{.sentence = "reset this node", .action = Action::kReplaceMember}};
+    CHECK(TextOf(Diagnose(seen).first().steps).ends_with("--endpoints=other member promote a1"));
+    seen.commands.has_etcdctl = false;
+    CHECK(Diagnose(seen).first().Does(Action::kWait));
+    CHECK_FALSE(Diagnose(seen).first().Does(Action::kReplaceMember));
+  }
+  SECTION("if it was promoted after its data had been read") {
+    seen.self.members = seen.others.front().members;
+    seen.self.member.is_learner = true;
+    CHECK(Diagnose(seen).is_healthy());
+  }
+}
+
+TEST_CASE("WhatKeepsEtcdFromStartingComesBeforeAnyReplacement") {
+  using Change = std::function<void(Observations&)>;
+  using Kind = CertificateProblem::Kind;
+  const auto dies_of = [](const char* line) -> Change {
+    return [line](Observations& seen) { seen.log.lines = {seen.log.last_fatal = line}; };
+  };
+  const auto has_certificate = [](Kind kind) -> Change {
+    return [kind](Observations& seen) { seen.certificates = {{kind, true, "peer.crt"}}; };
+  };
+  const std::pair<std::string_view, Change> obstacles[] = {
+      {"unknown-flag", dies_of("flag provided but not defined: -x")},
+      {"configuration-invalid", dies_of("failed to verify flags")},
+      {"address-in-use", dies_of("bind: address already in use")},
+      {"wrong-version", dies_of("incompatible with current running cluster")},
+      {"certificate-missing", has_certificate(Kind::kMissing)},
+      {"certificate-expired", has_certificate(Kind::kExpired)},
+      {"certificate-mismatch", has_certificate(Kind::kWrongKey)},
+      {"data-unreadable", [](Observations& seen) { seen.access.unusable = "owner 0"; }},
+      {"no-volume", [](Observations& seen) { seen.access.no_volume = "/data"; }},
+      {"disk-full", [](Observations& seen) { seen.access.free_bytes = 0; }}};
+  const Change reasons_to_replace[] = {
+      [](Observations& seen) { seen.data.state = DataState::kEmpty; },
+      [](Observations& seen) { seen.data.corruption.database = "page 4"; },
+      [](Observations& seen) { seen.data.is_removed = true; },
+      [](Observations& seen) { seen.access.has_rejoin_guard = true; }};
+  for (const Change& add_reason : reasons_to_replace) {
+    Observations broken = Stopped({Reach::kHasLeader, Reach::kHasLeader});
+    add_reason(broken);
+    CHECK(Diagnose(broken).first().cure == Cure::kRejoin);
+    CHECK(CheckNewMemberCanStart(broken));
+    for (const auto& [code, add_obstacle] : obstacles) {
+      Observations seen = broken;
+      add_obstacle(seen);
+      CHECK(Diagnose(seen).first().code == code);
+      const Status can_start = CheckNewMemberCanStart(seen);
+      REQUIRE_FALSE(can_start);
+      CHECK(can_start.error().code == "etcd-cannot-start");
+    }
+  }
+
+  // A replacement cures these, does not depend on them, or has to prevent a start.
+  const Change others[] = {
+      dies_of("something new"),
+      [&](Observations& seen) {
+        ++seen.data.cluster_id;
+        dies_of("flag provided but not defined: -x")(seen);
+        CHECK(Diagnose(seen).first().code == "cluster-id-mismatch");
+      },
+      [](Observations& seen) { seen.access.unreadable = "input/output error"; },
+      [](Observations& seen) { seen.certificates = {{Kind::kUntrusted, true, "", {}, "m3"}}; },
+      [](Observations& seen) {
+        seen.data.version = seen.data.oldest_version = 3006;
+        seen.configuration.version = 3005;
+        for (MemberState& other : seen.others) other.cluster.version = 3005;
+      }};
+  for (const Change& change : others) {
+    Observations seen = Stopped({Reach::kHasLeader, Reach::kHasLeader});
+    change(seen);
+    CHECK(CheckNewMemberCanStart(seen));
+  }
+}
+
+TEST_CASE("TheLastLineOfAStartScriptIsQuotedWhateverTheCauseIs") {
+  ForEveryState([](Observations seen) {
+    if (seen.process.is_running) return;
+    seen.log.has_script_failed = true;
+    seen.log.lines = {seen.log.last_before_exit = "==> Cluster not responding! Giving up"};
+    const Diagnosis diagnosis = Diagnose(seen);
+    const std::string& evidence = diagnosis.first().evidence;
+    const std::size_t at = evidence.find(seen.log.last_before_exit);
+    if (at == std::string::npos || at != evidence.rfind(seen.log.last_before_exit))
+      FAIL(diagnosis.first().code << ": " << evidence);
+  });
 }
 
 TEST_CASE("ANewMemberRejoinsWithItsPeerUrlOnceTheClusterCanBeReached") {
@@ -528,7 +657,8 @@ TEST_CASE("AMemberThatKeepsFailingIsNotSimplyStarted") {
   // Without quorum, the exit may be only a consequence.
   seen.others.front().reach = Reach::kDown;
   CHECK(Diagnose(seen).first().evidence.ends_with("the last fatal log line: odd"));
-  CHECK(TextOf(Diagnose(seen).report.value().start).contains("its last error: odd"));
+  CHECK(TextOf(Diagnose(seen).report.value().start)
+            .contains("cause of the last fatal log line: odd"));
 }
 
 TEST_CASE("AFailingScriptIsOfferedRejoinUnlessTheOthersAreKnownNotToServe") {

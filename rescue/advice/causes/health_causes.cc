@@ -81,8 +81,18 @@ Steps Leftovers(const Situation& s) {
   return steps;
 }
 
-// A rescued member is healthy, but there is work left until the removed members are back.
+// The member is healthy, but there is work left until all others vote, also those that a rescue has
+// removed.
 Steps StepsOfHealthyMember(const Situation& s) {
+  for (const MemberState& other : s.others) {
+    if (other.member.id == 0 || !s.IsListedAsLearner(other.member)) continue;
+    Steps steps = {Heading(fmt::format(
+        "the cluster has {}; unless the learner {} is joining or meant to stay one, promote it",
+        Plural(s.voters, "# voter", "# voters"), NameOf(other.member)))};
+    Append(steps, s.commands.has_etcdctl ? Promotion(s, other.member, s.commands.etcdctl)
+                                         : DiagnoseOn(other.member));
+    return steps;
+  }
   const auto peers = static_cast<std::size_t>(std::ranges::count_if(
       s.others, [](const MemberState& other) { return other.member.id != 0; }));
   if (peers >= s.data.peers_before_rescue) return Say("nothing to do", Action::kNothing);

@@ -14,7 +14,7 @@ Steps CorrectAddress(const Situation& s) {
     return Reconfigure(
         s, fmt::format("give the machine its old address again, or set the new address {}; then "
                        "run this command again",
-                       InConfiguration(s)));
+                       InConfiguration(s, "-urls")));
   }
   Steps steps = {Heading("give the machine its old address again, or go on with the new one")};
   Append(steps, s.commands.start);
@@ -161,12 +161,12 @@ Detected NoVolume(const Situation& s) {
         .summary = fmt::format("etcd on {} will lose its data when its container is removed: the "
                                "data directory is not on a volume.",
                                s.name),
-        .evidence = fmt::format("no hostPath volume {} covers --data-dir {}", InConfiguration(s),
-                                s.access.no_volume),
+        .evidence = fmt::format("no hostPath volume {} covers --data-dir {}",
+                                InConfiguration(s, ""), s.access.no_volume),
         .note = Say("if the container has newer data than the volume, first save a snapshot, and "
                     "restore it on the volume"),
-        .steps =
-            Reconfigure(s, "make --data-dir match the volume's mountPath " + InConfiguration(s))};
+        .steps = Reconfigure(
+            s, "make --data-dir match the volume's mountPath " + InConfiguration(s, "--data-dir"))};
   }
   if (s.access.unmounted.empty() || s.responds()) return {};
   if (s.configuration.is_on_docker_volume && !s.is_copy) {
@@ -252,13 +252,16 @@ Detected WrongVersion(const Situation& s) {
   if (s.data.version == 0 || installed == s.data.version) return cause;
   cause.evidence = "the data was written by " + Release(s.data.version);
   if (installed != 0) cause.evidence += ", and the node starts " + Release(installed);
+  // The cluster serves with that version, so it is the data that does not fit.
+  if (installed != 0 && s.home != nullptr && s.home->cluster.version == installed)
+    return WithRejoin(s, std::move(cause));
   cause.note = Say(is_too_new ? "upgrade by one minor version at a time"
                               : "a downgrade has to be enabled first, with etcdctl downgrade");
   cause.steps = Reconfigure(
       s, s.configuration.is_generated
              ? "install a release of the distribution that has " + Release(s.data.version)
              : fmt::format("install {} again, or set that version {}; then start etcd",
-                           Release(s.data.version), InConfiguration(s)));
+                           Release(s.data.version), InConfiguration(s, "ExecStart")));
   return cause;
 }
 
@@ -321,8 +324,8 @@ Detected CertificateMissing(const Situation& s) {
       .severity = s.serves ? Severity::kDegraded : Severity::kOutage,
       .summary = s.Failing("rejects new TLS connections") + ": a certificate file is missing.",
       .evidence = problem->text,
-      .steps = Reconfigure(
-          s, "restore or reissue the missing file, or correct its path " + InConfiguration(s))};
+      .steps = Reconfigure(s, "restore or reissue the missing file, or correct its path " +
+                                  InConfiguration(s, "-file"))};
 }
 
 Detected CertificateExpired(const Situation& s) {

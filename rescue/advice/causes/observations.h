@@ -234,10 +234,11 @@ struct Configuration {
   Steps remove_force_flag;         // set if etcd's next start has --force-new-cluster
   std::string foreign_address;     // one to listen on that this machine does not have
   std::vector<FileFault> faults;
-  std::vector<FileFault> ignored_lines;               // systemd starts etcd despite these
-  std::string settings_file;                          // etcd's --config-file, if it has one
-  std::map<std::string, std::string> variable_files;  // the file that sets each ETCD_ variable
-  bool is_on_docker_volume = false;                   // Access::unmounted is such a volume's device
+  std::vector<FileFault> ignored_lines;  // systemd starts etcd despite these
+  std::string settings_file;             // etcd's --config-file, if it has one
+  // Like `file`, for each flag that is set, each variable of etcd's unit, and its "ExecStart".
+  std::map<std::string, std::string> places;
+  bool is_on_docker_volume = false;    // Access::unmounted is such a volume's device
   bool has_default_directory = false;  // no setting was seen to name another data directory
 };
 

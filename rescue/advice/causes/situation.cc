@@ -143,6 +143,12 @@ bool Situation::IsListedBy(const MemberState& other) const {
   return FindByAddress(other.members, self.member) != nullptr;
 }
 
+bool Situation::IsListedAsLearner(const raftlog::Member& member) const {
+  const raftlog::Member* const listed = FindByAddress(self.members, member);
+  if (listed != nullptr) return listed->is_learner;
+  return member.is_learner && !compat::Contains(data.hidden_learners, member.id);
+}
+
 const Balance& Situation::WeighAgainst(const MemberState& other) const {
   static const Balance kWithoutData = {.has_more = Fact::No()};
   if (data.state == DataState::kEmpty) return kWithoutData;

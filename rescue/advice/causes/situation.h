@@ -52,6 +52,8 @@ struct Situation : Observations {
   std::size_t CountAvailableVoters() const;
   // Whether `other` lists a member at this member's peer address.
   bool IsListedBy(const MemberState& other) const;
+  // The list of the running etcd counts first, because it is newer than the data that was read.
+  bool IsListedAsLearner(const raftlog::Member& member) const;
   // Compares this member's data with that of `other`, which must be one of `others`.
   const Balance& WeighAgainst(const MemberState& other) const;
   bool WasRemovedByRescue(const MemberState& other) const;

@@ -8,6 +8,16 @@
 namespace rescue::causes {
 namespace {
 
+constexpr std::string_view kFlagLetters = "abcdefghijklmnopqrstuvwxyz0123456789-";
+constexpr std::string_view kVariableLetters = "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_";
+
+// Returns "data-dir" for "DATA_DIR".
+std::string FlagOf(const std::string& variable) {
+  std::string flag = LowerCase(variable);
+  std::ranges::replace(flag, '_', '-');
+  return flag;
+}
+
 // Returns the word of the log's last message that follows `before`, if it has only these characters.
 std::string LoggedWord(const Situation& s, std::string_view before, std::string_view characters) {
   const std::string& line = s.log.last_fatal.empty() ? s.log.last_before_exit : s.log.last_fatal;
@@ -38,19 +48,20 @@ Cause Terminated(const Situation& s) {
   return cause;
 }
 
+Cause WithLastLines(const Situation& s, Cause cause) {
+  cause.evidence = DescribeExit(s.log);
+  if (!s.log.last_before_exit.empty() && !s.log.supervisor_report.empty())
+    cause.details.push_back("its supervisor reports: " + s.log.supervisor_report);
+  return cause;
+}
+
 Cause ScriptFailed(const Situation& s) {
-  Cause cause{.summary = fmt::format("etcd on {} is never started: its start script or its "
-                                     "supervisor fails first.",
-                                     s.name),
-              .note = IfAlreadyCorrected(s),
-              .steps = {s.log.last_before_exit.empty() ? ReadSupervisorLog(s) : ReadLog(s)}};
-  if (!s.log.last_before_exit.empty()) {
-    cause.evidence = "the last log line: " + s.log.last_before_exit;
-  }
-  if (!s.log.supervisor_report.empty()) {
-    (cause.evidence.empty() ? cause.evidence : cause.details.emplace_back()) =
-        "its supervisor reports: " + s.log.supervisor_report;
-  }
+  Cause cause = WithLastLines(
+      s, {.summary = fmt::format("etcd on {} is never started: its start script or its supervisor "
+                                 "does not get that far.",
+                                 s.name),
+          .note = IfAlreadyCorrected(s),
+          .steps = {s.log.last_before_exit.empty() ? ReadSupervisorLog(s) : ReadLog(s)}});
   OfferReplacement(s, "if the script fails on this member's data, replace the member", cause);
   return cause;
 }
@@ -75,9 +86,9 @@ Cause RejectedSettings(const Situation& s) {
   return {.summary = s.Failing("") + ": it rejects its configuration.",
           .evidence = s.log.last_fatal.empty() ? s.log.last_before_exit : s.log.last_fatal,
           .note = IfAlreadyCorrected(s),
-          .steps = Reconfigure(
-              s, fmt::format("correct that setting {}; then start etcd",
-                             file.empty() ? InConfiguration(s) : "in " + Printable(file, 200)))};
+          .steps = Reconfigure(s, fmt::format("correct that setting {}; then start etcd",
+                                              file.empty() ? InConfiguration(s, "--name")
+                                                           : "in " + Printable(file, 200)))};
 }
 
 // Returns the variable that etcd has found beside the flag for the same setting, or an empty string.
@@ -86,15 +97,14 @@ std::string FindConflictingVariable(const Situation& s) {
     const std::size_t at = line.find("ETCD_", line.find("conflicting environment variable"));
     if (at == std::string::npos) continue;
     const std::string rest = line.substr(at, 100);
-    return rest.substr(0, rest.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"));
+    return rest.substr(0, rest.find_first_not_of(kVariableLetters));
   }
   return {};
 }
 
 Cause ConflictingVariable(const Situation& s, const std::string& variable) {
-  std::string flag = "-" + LowerCase(variable.substr(variable.find('_')));
-  std::ranges::replace(flag, '_', '-');
-  const auto& files = s.configuration.variable_files;
+  const std::string flag = "-" + FlagOf(variable.substr(variable.find('_')));
+  const auto& files = s.configuration.places;
   const std::string place =
       files.contains(variable) ? " in " + Printable(files.at(variable), 200) : "";
   return {.summary = fmt::format("{}: it gets both the flag {} and the variable {}.", s.Failing(""),
@@ -102,7 +112,7 @@ Cause ConflictingVariable(const Situation& s, const std::string& variable) {
           .details = {"etcd 3.4 and later reject that, even if the two values are equal"},
           .note = IfAlreadyCorrected(s),
           .steps = Reconfigure(s, fmt::format("keep only {}{}: remove {} {}; then start etcd",
-                                              variable, place, flag, InConfiguration(s)))};
+                                              variable, place, flag, InConfiguration(s, flag)))};
 }
 
 }  // namespace
@@ -140,19 +150,25 @@ Detected UnknownFlag(const Situation& s) {
   if (const std::string variable = FindConflictingVariable(s); !variable.empty()) {
     return ConflictingVariable(s, variable);
   }
-  const std::string flag = LoggedWord(s, "not defined: -", "abcdefghijklmnopqrstuvwxyz0123456789-");
+  const std::string flag = LoggedWord(s, "not defined: -", kFlagLetters);
+  // "invalid value "8GB" for flag -quota-backend-bytes", or "for ETCD_QUOTA_BACKEND_BYTES"
+  std::string setting = flag.empty() ? LoggedWord(s, " for flag -", kFlagLetters) : flag;
+  if (setting.empty()) setting = FlagOf(LoggedWord(s, " for ETCD_", kVariableLetters));
+  // etcd reads its command line before its --config-file.
+  const std::string place =
+      InConfiguration(s, s.configuration.settings_file.empty() ? "--" + setting : "ExecStart");
   if (flag.empty()) {
-    return Cause{.summary = s.Failing("") + ": it rejects its flags.",
-                 .evidence = s.log.last_fatal,
-                 .note = IfAlreadyCorrected(s),
-                 .steps = Reconfigure(s, fmt::format("correct that setting {}; then start etcd",
-                                                     InConfiguration(s)))};
+    return Cause{
+        .summary = s.Failing("") + ": it rejects its flags.",
+        .evidence = s.log.last_fatal,
+        .note = IfAlreadyCorrected(s),
+        .steps = Reconfigure(s, fmt::format("correct that setting {}; then start etcd", place))};
   }
   return Cause{.summary = fmt::format("{}: this etcd has no flag --{}.", s.Failing(""), flag),
                .details = {"an upgrade may have removed or renamed the flag"},
                .note = IfAlreadyCorrected(s),
-               .steps = Reconfigure(s, fmt::format("remove or correct --{} {}; then start etcd",
-                                                   flag, InConfiguration(s)))};
+               .steps = Reconfigure(
+                   s, fmt::format("remove or correct --{} {}; then start etcd", flag, place))};
 }
 
 Detected AddressInUse(const Situation& s) {
@@ -182,8 +198,7 @@ Detected UnknownFailure(const Situation& s) {
                             "with an error of another component.",
                             s.name)
               : fmt::format("etcd on {} has exited with an unrecognized error.", s.name),
-      .evidence =
-          "its last fatal log line: " + (is_foreign ? s.log.foreign_fatal : s.log.last_fatal),
+      .evidence = DescribeExit(s.log),
       .note = IfAlreadyCorrected(s),
       .steps = {ReadLog(s)}};
   if (!is_foreign)
@@ -222,16 +237,12 @@ Detected CrashLoop(const Situation& s) {
       .steps = {ReadLog(s)}};
   if (log.keeps_restarting)
     cause.details = {"it is restarted again and again, and ends within minutes"};
-  if (!log.last_before_exit.empty()) cause.evidence = "its last log line: " + log.last_before_exit;
-  if (!log.supervisor_report.empty()) {
-    cause.details.push_back("its supervisor reports: " + log.supervisor_report);
-  }
   if (!log.supervisor_command.empty() && log.supervisor_command != log.command) {
     cause.steps.push_back({.command = log.supervisor_command, .action = Action::kLook});
   }
   Append(cause.steps, Prefixed("then ", s.commands.start));
   OfferReplacement(s, "if etcd exits again, replace this member", cause);
-  return cause;
+  return WithLastLines(s, std::move(cause));
 }
 
 }  // namespace rescue::causes

@@ -257,6 +257,13 @@ std::vector<Row> MakeRows() {
        "has to be raised.",
        {{"etcdserver: mvcc: database space exceeded",
          "The database has reached `--quota-backend-bytes`, and etcd rejects all writes."}}},
+      {"learner",
+       Learner,
+       "This member is a learner, and was never promoted",
+       "Unless it is joining or meant to stay a learner, promote it with `etcd-rescue rejoin`, "
+       "which keeps its data. The voters and `check` name it without failing.",
+       {{"rpc not supported for learner",
+         "A learner rejects all writes, and all but serializable reads."}}},
       {"hidden-learner", HiddenLearner, "A learner is listed as a voter",
        "It does not count towards quorum. Replace it with `etcd-rescue rejoin`."},
       {"member-down",

@@ -197,6 +197,11 @@ std::vector<Trouble> AllTroubles() {
         RunWith(Reach::kHasLeader, seen);
         seen.log.longest_sync = std::chrono::seconds(9);
       },
+      [](Observations& seen) {
+        RunWith(Reach::kHasLeader, seen);
+        seen.self.member.is_learner = true;
+        seen.self.members.clear();
+      },
       [](Observations& seen) { seen.others.back().member.id = seen.self.member.id; },
       [](Observations& seen) { seen.others.back().members = {seen.others.back().member}; },
       [](Observations& seen) {

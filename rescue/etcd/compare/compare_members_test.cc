@@ -454,6 +454,21 @@ TEST_CASE("TheSurvivorThatIsAheadIsRecommended") {
   CHECK((judged ? "" : judged.error().code) == given.code);
 }
 
+TEST_CASE("AChoiceNamesTheDamageOfEachCopy") {
+  std::size_t choices = 0;
+  for (const Case& each : Cases()) {
+    std::vector<Copy> copies = each.survivors;
+    if (copies.size() < 2) continue;
+    copies.back() = Damaged(copies.back());
+    copies.back().repair_loss = 0;
+    const Comparison comparison = Compare(copies);
+    if (!comparison.needs_choice) continue;
+    ++choices;
+    CHECK(Contains(comparison.warnings, copies.back().label + " needs a repair"));
+  }
+  CHECK(choices > 0);
+}
+
 TEST_CASE("TheOrderOfTheArgumentsDoesNotDecide") {
   for (Case& given : Cases()) {
     if (given.name.starts_with("equal") || given.name.starts_with("no_usable")) continue;

@@ -208,6 +208,13 @@ void WarnAboutPairs(Comparison& comparison) {
   const auto& survivors = comparison.survivors;
   for (std::size_t i = 0; i < survivors.size(); ++i) {
     const auto& a = survivors[i];
+    if (a.has_failed_guards)
+      comparison.warnings.push_back(fmt::format("{}: {}", a.label, kFailedGuards));
+    // A choice is offered without the reasons of the ranking.
+    if (comparison.needs_choice && !a.damage.empty()) {
+      comparison.warnings.push_back(
+          fmt::format("{} needs a repair: {}", a.label, WithoutCode(a.damage.front())));
+    }
     if (MayHaveDiverged(a.server_version)) {
       comparison.warnings.push_back(
           fmt::format("{} was written by etcd {}, in which a crash can make members inconsistent: "

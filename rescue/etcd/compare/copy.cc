@@ -45,6 +45,7 @@ void TakeLog(const Findings& findings, Copy& summary) {
   summary.last_term = log.last_term();
   summary.terms = TermRuns(findings);
   summary.has_logged_writes = findings.history && findings.history->found > 0;
+  summary.has_failed_guards = findings.history && findings.history->has_failed_guards();
   if (log.Find(1) != nullptr) {
     summary.origin = BeganWithARestore(log) ? LogOrigin::kRestore : LogOrigin::kBootstrap;
   }

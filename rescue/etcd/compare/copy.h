@@ -64,6 +64,7 @@ struct Copy {
   // replaced, or 0 if the directory was empty.
   std::optional<std::uint64_t> replaced_cluster;
   bool has_logged_writes = false;  // The newest writes of its database are in its WAL.
+  bool has_failed_guards = false;  // as in HistoryVerdict
   std::string last_change;         // for people; empty if it is unknown
 
   bool serves = false;  // Its etcd has a leader.

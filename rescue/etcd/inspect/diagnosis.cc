@@ -242,11 +242,8 @@ void DiagnoseState(const Findings& findings, Diagnoses& out) {
              Plural(findings.history->in_doubt, "is", "are"),
              Plural(findings.history->in_doubt, "it", "them"))});
   }
-  if (findings.history && findings.history->unseen > 1) {
-    out.push_back({"failed-guards", kWarning,
-                   "recent transactions name revisions that their keys never had here: either a "
-                   "client is wrong, or etcd has skipped writes that other members have"});
-  }
+  if (findings.history && findings.history->has_failed_guards())
+    out.push_back({"failed-guards", kWarning, std::string(kFailedGuards)});
   for (const auto& line : MembershipDifferences(findings))
     out.push_back({"members-disagree", kWarning, line});
 }

@@ -30,7 +30,8 @@ Result<OnlineVerdict> CompareOneCommit(const FileView& data, const Findings& qui
   // A compaction meanwhile makes every read fail, and some readers take that for a corrupt page.
   RETURN_IF_ERROR(ReadExactly(*commit.file, 0, 1));
   return OnlineVerdict{.damage = FindWrongContent(now),
-                       .confirmed_values = DescribeConfirmedValues(now)};
+                       .confirmed_values = DescribeConfirmedValues(now),
+                       .has_failed_guards = now.history && now.history->has_failed_guards()};
 }
 
 // A page that etcd is overwriting looks corrupt, too, so the same symptom has to be found twice.

@@ -12,6 +12,7 @@ struct OnlineVerdict {
   // As DescribeConfirmedValues returns it. Empty if etcd kept rewriting the database, so that it
   // could not be compared with the WAL.
   std::string confirmed_values = {};
+  bool has_failed_guards = false;  // as in HistoryVerdict
 };
 
 // `findings` are those of a quick inspection of `data`.

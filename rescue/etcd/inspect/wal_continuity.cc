@@ -305,7 +305,7 @@ class HistoryComparison {
         (tally_.found >= kEnough || tally_.undecided <= kEnough * tally_.found);
     // Beyond so many writes in a row, others belong to a past that etcd itself has left behind.
     const bool left_behind = !few_missing && tally_.found_first >= kEnough;
-    if (tally_.missing > 0 && (!left_behind || history_.unseen > 1) &&
+    if (tally_.missing > 0 && (!left_behind || history_.has_failed_guards()) &&
         !IsExplainedByForcedChange()) {
       history_.missing = tally_.missing;
     }

@@ -35,7 +35,15 @@ struct HistoryVerdict {
   std::uint64_t named = 0;
   std::uint64_t unseen = 0;
   std::uint64_t newest_misfit = 0;  // The newest entry that `missing` counts.
+
+  // A single wrong guard is more likely a client's mistake.
+  bool has_failed_guards() const { return unseen > 1; }
 };
+
+// The warning for HistoryVerdict::has_failed_guards.
+inline constexpr std::string_view kFailedGuards =
+    "recent transactions name revisions that their keys never had here. Unless a client is wrong, "
+    "etcd has skipped writes, so prefer another member";
 
 // Any log with any backend, a snapshot file's database among them; `files` is what the log was read
 // from. It says nothing about whether the log reaches back to the backend: see Log::CanReplayAfter.

@@ -350,6 +350,7 @@ json ToJson(const Copy& survivor) {
   document["origin"] = Name(survivor.origin);
   if (survivor.replaced_cluster) document["replaced_cluster"] = Hex16(*survivor.replaced_cluster);
   document["logged_writes"] = survivor.has_logged_writes;
+  if (survivor.has_failed_guards) document["failed_guards"] = true;
   document["last_change"] = survivor.last_change;
   document["bumps"] = survivor.bumps;
   document["peer_urls"] = survivor.peer_urls;
@@ -391,6 +392,7 @@ Result<Copy> ReadSummary(const json& document) {
     }
     survivor.replaced_cluster = ParseHex16(document.value(field = "replaced_cluster", ""));
     survivor.has_logged_writes = document.value(field = "logged_writes", false);
+    survivor.has_failed_guards = document.value(field = "failed_guards", false);
     survivor.last_change = Printable(document.value(field = "last_change", ""), 100);
     if (document.contains("keys")) {
       survivor.keys = KeysFromJson(document.at("keys"));

@@ -211,7 +211,7 @@ Risk AssessRisk(const Findings& findings) {
   risk.alone_since = findings.LedAloneFrom();
   risk.has_torn_end = findings.log && !HasCleanEnd(findings);
   if (IsDoubtful(findings)) risk.unverified_writes = findings.tail.may_write;
-  risk.has_failed_guards = findings.history && findings.history->unseen > 1;
+  risk.has_failed_guards = findings.history && findings.history->has_failed_guards();
   risk.last_sign = findings.LastSign();
   return risk;
 }

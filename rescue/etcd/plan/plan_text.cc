@@ -208,10 +208,7 @@ bool KeepsOwnWrites(const PlanFacts& facts) {
 // A loss without an upper bound includes these doubts already.
 std::string DescribeRiskInWal(const PlanFacts& facts) {
   if (!facts.loss.has_upper_bound() || facts.kept.source == Kept::Source::kBackup) return {};
-  if (facts.risk.has_failed_guards) {
-    return "recent transactions name revisions that their keys never had here. Unless a client is "
-           "wrong, etcd has skipped writes, so prefer another member";
-  }
+  if (facts.risk.has_failed_guards) return std::string(kFailedGuards);
   if (facts.risk.has_torn_end) {
     return "the WAL ends with an incomplete record; if this disk lost synced data in a power cut, "
            "an unknown number of acknowledged writes are missing";

@@ -30,7 +30,8 @@ Readiness FromDiagnosis(const observe::Observed& observed, bool has_probed) {
   }
   for (const causes::Cause& cause : observed.diagnosis.causes) {
     const bool was_not_asked = !has_probed && cause.code == "undetermined";
-    if (cause.cure != causes::Cure::kNone && !was_not_asked) {
+    // Some learners are meant to stay, and must not raise an alert every day.
+    if (cause.cure != causes::Cure::kNone && !was_not_asked && cause.code != "learner") {
       ready.concerns.push_back(ToConcern(cause));
     }
   }
@@ -85,7 +86,9 @@ class LookAhead {
     values.Report(ready_);
     LookAtLeftovers();
     if (!seen_.commands.leave_layer.empty()) ready_.notes.emplace_back(causes::kDataInLayer);
-    if (!Has(Topic::kData) && !Has(Topic::kLog)) {
+    if (!ready_.diagnosis.warning.empty()) {
+      ready_.notes.push_back(ready_.diagnosis.warning);
+    } else if (!Has(Topic::kData) && !Has(Topic::kLog)) {
       ready_.fine.emplace(ready_.fine.begin(),
                           seen_.data.is_database_checked
                               ? "database and WAL intact"

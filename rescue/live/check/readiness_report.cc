@@ -115,7 +115,8 @@ std::vector<report::AnswerLine> Answer(const Readiness& readiness) {
     for (Prose& line : steps) lines.push_back(report::StepAnswer("", std::move(line)));
   }
   for (const causes::Cause& cause : readiness.diagnosis.causes) {
-    if (cause.code == "healthy" && !cause.Does(Action::kNothing))
+    if (cause.code == "learner") lines.push_back({"note", cause.summary});
+    if ((cause.code == "healthy" || cause.code == "learner") && !cause.Does(Action::kNothing))
       report::SaySteps("note", cause.steps, lines);
   }
   for (const std::string& note : readiness.notes) lines.push_back({"note", note});

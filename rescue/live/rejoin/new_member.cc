@@ -1,7 +1,9 @@
 #include "rescue/live/rejoin/new_member.h"
 
+#include "rescue/advice/causes/diagnosis.h"
 #include "rescue/advice/procedures/steps.h"
 #include "rescue/live/cluster/cluster_state.h"
+#include "rescue/live/local/etcd_log.h"
 #include "rescue/live/rejoin/local_etcd.h"
 
 namespace rescue::rejoin {
@@ -9,6 +11,7 @@ namespace {
 
 // Reading the WAL takes time, and the client port usually answers sooner.
 constexpr std::chrono::seconds kBetweenWalReads{2};
+constexpr std::chrono::seconds kBetweenLogReads{3};
 constexpr std::chrono::milliseconds kBetweenProposals{500};
 // Without the bump, `apply` finds nothing to do on a single member.
 std::vector<CommandOption> RestoreInPlace() {
@@ -119,15 +122,25 @@ void NewMember::ProposeEntry(const Cluster& cluster) {
   proposed_at_ = std::chrono::steady_clock::now();
 }
 
-Status NewMember::CheckIsRunning() {
-  if (datadir::IsLocked(target_.places).is_yes()) {
+Status NewMember::CheckIsRunning(ClusterMember& own) {
+  // The lock of an etcd in a container's own layer cannot be seen from outside. The member list
+  // alone is no proof, because it keeps the name of a member that has exited again.
+  const bool is_locked = datadir::IsLocked(target_.places).is_yes();
+  if (!is_locked && !own.member.name.empty() && !own.status) watcher_.AskMember(own);
+  if (is_locked || own.status) {
     has_run_ = true;
     return {};
   }
+  if (std::chrono::steady_clock::now() - log_read_at_ >= kBetweenLogReads) {
+    exit_ = causes::DescribeExit(live::ReadEtcdLog(target_, observe::NodeView(target_), {}).log);
+    log_read_at_ = std::chrono::steady_clock::now();
+  }
+  const Steps diagnose = {{.command = RescueCommand("diagnose"), .action = Action::kDiagnose}};
+  if (!exit_.empty()) return NotYet("etcd fails to start; " + exit_, diagnose);
   if (has_run_ || is_started_) {
     return NotYet(has_run_ ? "etcd has started and exited again; its log says why"
                            : "etcd was started, and has not opened its database yet",
-                  {{.command = RescueCommand("diagnose"), .action = Action::kDiagnose}});
+                  diagnose);
   }
   const Steps start = {HowToStart(target_)};
   return NotYet("etcd is not running: " + TextOf(start), start);
@@ -195,7 +208,7 @@ Result<bool> NewMember::IsCaughtUp(const Cluster& cluster) {
   if (first_commit_index_ == 0) first_commit_index_ = leader.commit_index;
   if (!goal_) NoteProgress(bytes, most_bytes_);
   RETURN_IF_ERROR(CheckQuota(cluster, own));
-  RETURN_IF_ERROR(CheckIsRunning());
+  RETURN_IF_ERROR(CheckIsRunning(own));
   if (!goal_ || most_applied_ < goal_->commit_index) ProposeEntry(cluster);
   // etcd publishes its name through the leader, and then begins to serve clients.
   if (!own.member.name.empty()) {
@@ -245,11 +258,11 @@ Result<bool> NewMember::IsCaughtUp(const Cluster& cluster) {
 }
 
 Result<bool> NewMember::IsPromoted(const Cluster& cluster) {
-  ASSIGN_OR_RETURN(const ClusterMember own, FindIn(cluster));
+  ASSIGN_OR_RETURN(ClusterMember own, FindIn(cluster));
   RETURN_IF_ERROR(CheckQuota(cluster, own));
   if (own.member.is_learner) {
     // etcd would promote a learner that has just died, and a cluster of one would lose its quorum.
-    RETURN_IF_ERROR(CheckIsRunning());
+    RETURN_IF_ERROR(CheckIsRunning(own));
     // Success means that Raft has applied the change. The leader refuses while the learner lags.
     RETURN_IF_ERROR(client_.PromoteMember(cluster.leader().endpoint, id_));
     return true;
@@ -265,7 +278,8 @@ Result<bool> NewMember::IsPromoted(const Cluster& cluster) {
 // A false voter catches up too, because only a connected etcd learns of its removal and exits.
 Status NewMember::MakeVoter(bool is_started) {
   is_started_ = is_started;
-  membership_.waiter().Say("waiting for etcd to start and catch up");
+  membership_.waiter().Say(
+      "waiting for etcd to start and catch up; if interrupted, run this again");
   RETURN_IF_ERROR(membership_.Repeat([&](const Cluster& cluster) { return IsCaughtUp(cluster); }));
   membership_.waiter().Say("promoting it to a voter");
   return membership_.Repeat([&](const Cluster& cluster) { return IsPromoted(cluster); });

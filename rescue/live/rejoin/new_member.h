@@ -34,7 +34,7 @@ class NewMember {
   Result<ClusterMember> FindIn(const Cluster& cluster);
   Result<bool> IsCaughtUp(const Cluster& cluster);
   Result<bool> IsPromoted(const Cluster& cluster);
-  Status CheckIsRunning();
+  Status CheckIsRunning(ClusterMember& own);
   Status CheckFilesRemain(bool is_listed);
   Status CheckQuota(const Cluster& cluster, const ClusterMember& own,
                     bool always_list_alarms = false);
@@ -50,6 +50,7 @@ class NewMember {
 
   bool is_started_ = false;
   bool has_run_ = false;
+  std::string exit_;      // as from causes::DescribeExit
   int times_behind_ = 0;  // its revision was below the goal although it had applied the entries
   std::optional<MemberStatus> goal_;      // the leader's state when the member first connected
   std::uint64_t first_commit_index_ = 0;  // the leader's, when the wait began
@@ -62,6 +63,7 @@ class NewMember {
   std::chrono::steady_clock::time_point wal_read_at_ = std::chrono::steady_clock::now();
   std::chrono::steady_clock::time_point proposed_at_;
   std::chrono::steady_clock::time_point files_seen_at_ = wal_read_at_;
+  std::chrono::steady_clock::time_point log_read_at_ = wal_read_at_;
 };
 
 }  // namespace rescue::rejoin

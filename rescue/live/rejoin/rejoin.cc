@@ -49,15 +49,24 @@ StepCommand DiagnoseCommand(const datadir::Target& target) {
   return command;
 }
 
+causes::Observations ObserveNode(const datadir::Target& target) {
+  return live::Observe(target, {.check_database = false, .is_for_rejoin = true}).observations;
+}
+
+// The refusal also depends on this member's history, which takes longer to observe.
+Status CheckEtcdCanStart(const datadir::Target& target) {
+  if (causes::CheckNewMemberCanStart(ObserveNode(target))) return {};
+  return causes::CheckNewMemberCanStart(live::Observe(target).observations);
+}
+
 // Says why etcd has not started, and how to correct that, as far as diagnose knows.
-void ExplainFailedStart(const causes::Diagnosis& diagnosis, Error& error) {
-  constexpr std::string_view kCodes[] = {"unknown-flag", "address-in-use", "certificate-missing",
-                                         "disk-full",    "wrong-version",  "configuration-invalid"};
-  const auto cause = std::ranges::find_first_of(diagnosis.causes, kCodes, {}, &causes::Cause::code);
-  error.message = "rejoin: etcd did not start in time";
-  if (cause == diagnosis.causes.end() || cause->severity != causes::Severity::kOutage) return;
-  error.message = cause->summary + (cause->evidence.empty() ? "" : " Evidence: " + cause->evidence);
-  error.steps = cause->steps;
+void ExplainFailedStart(const causes::Observations& seen, Error& error) {
+  const std::string exit = causes::DescribeExit(seen.log);
+  error.message = "rejoin: etcd did not start in time" + (exit.empty() ? "" : "; " + exit);
+  if (const Status can_start = causes::CheckNewMemberCanStart(seen); !can_start) {
+    error.message = can_start.error().message;
+    error.steps = can_start.error().steps;
+  }
 }
 
 // For a refusal after the old member has been removed.
@@ -125,6 +134,7 @@ Status Rejoin::Observe(SecretBytes password) {
   outcome_.directory = target.name;
   outcome_.diagnose = DiagnoseCommand(target).text();
   if (!procedures::Rejoins(target.places.host)) {
+    RETURN_IF_ERROR(CheckEtcdCanStart(target));
     outcome_.own_way = procedures::ReplaceMemberStep(
         target.places.host, {local.id, local.name, local.peer_urls, {}}, {});
     return Fail(ErrorKind::kRefused, "managed-membership",
@@ -153,6 +163,7 @@ Status Rejoin::Observe(SecretBytes password) {
   }
   ASSIGN_OR_RETURN(Plan plan, MakePlan(local, cluster, health));
   local.follows_leader = health != Health::kDown;
+  if (own == nullptr || !own->status) RETURN_IF_ERROR(CheckEtcdCanStart(target));
   const Steps comparison = causes::ComparisonSteps(plan.voters, plan.name, DiagnoseCommand(target));
   if (plan.phase != causes::RejoinPhase::kCleanUp) {
     RETURN_IF_ERROR(CheckSource(machine_, cluster, *watcher_, *client_, comparison, plan));
@@ -314,8 +325,7 @@ Status Rejoin::Join(Plan& plan, const Progress& progress) {
   // A learner whose etcd has not run yet stays, so that it can join as soon as it is started.
   // Without a leader, it is the cluster that is stuck.
   const bool is_late = !status && status.error().code == "rejoin-timeout" && watcher_->AskLeader();
-  if (is_late && !member.has_run())
-    ExplainFailedStart(live::Observe(target).diagnosis, status.error());
+  if (is_late && !member.has_run()) ExplainFailedStart(ObserveNode(target), status.error());
   const Result<std::size_t> voters = status ? member.Verify() : Fail(status.error());
   if (voters) {
     outcome_.voters = *voters;

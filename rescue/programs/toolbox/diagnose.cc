@@ -125,7 +125,7 @@ struct DiagnoseCommand {
     if (all.empty()) all.push_back({.members = {DiagnoserFor(typed)("")}});
     for (const node::EtcdPod& pod : search->lost_pods) {
       all.emplace_back().members.emplace_back().outcome.diagnosis =
-          causes::DiagnoseLostPod(pod.name_space, pod.name);
+          causes::DiagnoseLostPod(pod.name_space, pod.name, pod.candidates);
     }
     std::ranges::stable_sort(all, IsWorse, [](const DiagnosedCluster& cluster) -> const auto& {
       return cluster.members.front();

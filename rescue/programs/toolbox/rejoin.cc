@@ -2,6 +2,8 @@
 
 #include <unistd.h>
 
+#include <csignal>
+
 #include "rescue/common/base/activity.h"
 #include "rescue/common/base/json.h"
 #include "rescue/live/rejoin/answer.h"
@@ -39,6 +41,22 @@ Result<SecretBytes> ReadEtcdPassword(const std::string& user, const std::string&
       fmt::format("cannot read the password of {}: {}", Printable(user, 40),
                   password ? "it is empty" : password.error().message),
       "put the password on the first line of a file, and pass the file with --password-file");
+}
+
+// From now on, a signal that ends the program first prints how to go on.
+void SayOnInterruption(const std::string& command) {
+  static const std::string kText = fmt::format(
+      "\nrejoin was interrupted, and this member may not be a voter yet.\nnext      {}\n", command);
+  struct sigaction action{};
+  action.sa_flags = static_cast<int>(SA_RESETHAND);
+  action.sa_handler = [](int number) {
+    [[maybe_unused]] const ssize_t written = ::write(STDERR_FILENO, kText.data(), kText.size());
+    (void)::raise(number);
+  };
+  for (const int number : {SIGHUP, SIGINT, SIGTERM}) {
+    // nohup has it ignored.
+    if (std::signal(number, SIG_IGN) != SIG_IGN) (void)::sigaction(number, &action, nullptr);
+  }
 }
 
 struct RejoinCommand {
@@ -172,6 +190,7 @@ int RejoinCommand::Run(const Typed& typed) const {
     out.Answer(rejoin::DescribePlan(outcome, verbose));
     if (dry_run) return {};
     RETURN_IF_ERROR(Confirm(outcome));
+    SayOnInterruption(Repeated(typed));
     const Activity executing("replacing the member");
     return rejoin.Execute({.accepts_loss = accept_loss, .was_prompted = !yes},
                           [&](const std::string& line) { talk.Line(line); });

@@ -26,6 +26,18 @@ bool IsHarmless(const Observation& observation, const node::ConfigurationFault& 
   return file && SecondsOf(file->modified) + kSecondsToRestart < observation.findings->last_written;
 }
 
+void FindPlacesOfSettings(const node::Layout& layout, const NodeView& node,
+                          causes::Configuration& configuration) {
+  if (layout.manifest.empty()) return;
+  for (const auto& [flag, origin] : layout.etcd->where)
+    configuration.places["--" + flag] = node::PlaceOfFlags(layout, origin);
+  if (!node.unit()) return;
+  for (const auto& [name, file] : node.unit()->places) {
+    if (name.starts_with("ETCD_")) configuration.places[name] = PlaceOfFlags(layout, {name, file});
+    if (name == "ExecStart") configuration.places[name] = PlaceOfFlags(layout, {"--", file});
+  }
+}
+
 }  // namespace
 
 void CheckConfiguration(Observation& observation, const node::Resolver& resolve) {
@@ -46,11 +58,7 @@ void CheckConfiguration(Observation& observation, const node::Resolver& resolve)
   configuration.settings_file = etcd.settings_file;
   const node::Mount* const mount = node::FindMount(etcd, etcd.data_dir);
   configuration.is_on_docker_volume = mount != nullptr && !mount->unmounted.empty();
-  if (const auto& unit = observation.node.unit()) {
-    for (const auto& [variable, file] : unit->places) {
-      if (variable.starts_with("ETCD_")) configuration.variable_files[variable] = file;
-    }
-  }
+  if (!configuration.is_generated) FindPlacesOfSettings(layout, observation.node, configuration);
   const raftlog::Member& self = observation.seen.self.member;
   if (node::CompareAddress(etcd, self.name, self.peer_urls, resolve) == node::Address::kMoved) {
     configuration.new_peer_urls = etcd.initial_advertise_peer_urls;

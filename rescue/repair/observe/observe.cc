@@ -8,6 +8,7 @@
 #include "rescue/etcd/compare/read_keys.h"
 #include "rescue/repair/datadir/changing_files.h"
 #include "rescue/repair/datadir/etcd_user.h"
+#include "rescue/repair/datadir/full_disk.h"
 #include "rescue/repair/datadir/rescue_records.h"
 #include "rescue/repair/observe/certificate_checks.h"
 #include "rescue/repair/observe/commands.h"
@@ -35,6 +36,7 @@ class Observer {
   }
 
   void ReadData() {
+    if (!target_.data) return TakeError({ErrorKind::kDataDamaged, "no-data-directory", {}, {}});
     if (options_.findings != nullptr) {
       TakeFindings(*options_.findings, /*is_settled=*/true, options_.findings->check.has_value());
       return;
@@ -45,6 +47,8 @@ class Observer {
                  data.is_database_checked);
     if (!data.online) return;
     seen().data.confirmed_values = std::move(data.online->confirmed_values);
+    // A page that etcd has reused during the first read may hide a revision.
+    seen().data.summary.has_failed_guards = data.online->has_failed_guards;
     if (data.online->damage.empty()) return;
     seen().data.corruption.database = std::move(data.online->damage);
     seen().data.corruption.is_served = !data.online->is_fatal;
@@ -92,6 +96,10 @@ class Observer {
                                                   moved_to.empty() ? self.peer_urls : moved_to,
                                                   live_.CheckCertificates(observation_));
     seen().commands = MakeCommands(target_, seen(), findings(), faults);
+    if (options_.is_for_rejoin) {
+      live_.AskClusterStates(observation_);
+      return;
+    }
     if (!options_.is_for_apply) {
       Diagnose(faults);
       if (options_.reads_keys || MayBeComparedWithNeighbors()) observation_.ReadKeys();
@@ -146,7 +154,7 @@ class Observer {
     if (seen().data.alarms.no_space) {
       AddUsage(target_, *findings(), seen().configuration.quota, seen().data);
     }
-    NoteCoverage();
+    NoteCoverage(faults);
     result_.diagnosis = causes::Diagnose(seen());
     if (!result_.diagnosis.is_healthy() && live_.AskClusterStates(observation_)) {
       seen().commands = MakeCommands(target_, seen(), findings(), faults);
@@ -160,17 +168,22 @@ class Observer {
     result_.diagnosis = causes::Diagnose(seen());
   }
 
-  void NoteCoverage() {
+  void NoteCoverage(const node::CertificateFaults& faults) {
     const auto note = [&](const char* what, bool is_checked) {
       (is_checked ? seen().checked : seen().unchecked).emplace_back(what);
     };
-    const bool has_configuration = target_.manifest() != nullptr;
+    const node::Manifest* const etcd = target_.manifest();
+    const bool has_configuration =
+        etcd != nullptr && !etcd->shell_command && etcd->config_file.empty();
     note("database", seen().data.is_database_checked);
-    note("WAL", findings() != nullptr);
-    note("alarms", findings() != nullptr);
-    note("free space", target_.data != nullptr);
+    note("WAL", findings() != nullptr && findings()->log);
+    note("alarms", findings() != nullptr && findings()->backend);
+    note("free space", target_.data != nullptr && datadir::SpaceForEtcd(target_));
     note("configuration", has_configuration);
-    note("certificates", has_configuration);
+    if (!has_configuration || !etcd->tls.empty()) {
+      const bool has_read_any = faults.until != 0 || !seen().certificates.empty();
+      note("certificates", has_read_any && faults.warnings.empty());
+    }
     if (!seen().others.empty()) {
       note("other members", std::ranges::none_of(seen().others, [](const auto& other) {
              return other.reach <= Reach::kUnresolved;
@@ -178,13 +191,12 @@ class Observer {
     }
     if (seen().self.reach == Reach::kHasLeader || seen().process.commits) {
       note("reads", !seen().self.reads.is_unknown());
-      const auto is_compared = [&](const causes::MemberState& other) {
-        return other.member.id == 0 || other.member.is_learner ||
-               !causes::HaveSameData(seen().self, other).is_unknown();
-      };
-      const bool has_others = std::ranges::any_of(
-          seen().others, [](const causes::MemberState& other) { return other.member.id != 0; });
-      if (has_others) note("hashes", std::ranges::all_of(seen().others, is_compared));
+      std::vector<Fact> compared;  // with each other voter
+      for (const causes::MemberState& other : seen().others) {
+        if (other.member.id != 0 && !other.member.is_learner)
+          compared.push_back(causes::HaveSameData(seen().self, other));
+      }
+      if (!compared.empty()) note("hashes", std::ranges::none_of(compared, &Fact::is_unknown));
     }
     note("etcd's log", !seen().log.command.empty());
   }

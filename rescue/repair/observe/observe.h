@@ -13,6 +13,7 @@ struct Options {
   // Observe only what causes::MayApply needs, and make no diagnosis.
   bool is_for_apply = false;
   bool is_for_restore = false;         // with `is_for_apply`: from a backup
+  bool is_for_rejoin = false;          // likewise, for causes::CheckNewMemberCanStart
   bool reads_keys = false;             // also where the diagnosis does not need them
   std::string name = {};               // of this member, for data without a WAL
   datadir::ClusterAccess access = {};  // for live::ObserveDirectory

@@ -70,6 +70,7 @@ void SayCause(const Outcome& outcome, Lines& lines) {
   if (!outcome.diagnosis) return;
   lines.push_back(
       {outcome.diagnosis->is_healthy() ? "state" : "cause", outcome.diagnosis->first().summary});
+  if (!outcome.diagnosis->last_error.empty()) lines.push_back({"", outcome.diagnosis->last_error});
 }
 
 // Whether a member that needs no rescue has other trouble. After a rescue etcd is stopped, and the
@@ -267,6 +268,9 @@ void AnswerInspect(const Outcome& outcome, const NextCommands& next, Lines& line
       {lines.empty() ? "" : "data",
        fmt::format("{}; {}.", what, damage.empty() ? "no corruption found" : "CORRUPT")});
   List(lines, "corrupt", damage);
+  // Otherwise the diagnosis has this warning.
+  if (!outcome.diagnosis && findings.history && findings.history->has_failed_guards())
+    lines.push_back({"warning", std::string(etcd::kFailedGuards)});
   if (damage.empty() && findings.check)
     lines.push_back({"checked", "database structure; " + etcd::DescribeConfirmedValues(findings)});
   SayPreparation(outcome, /*is_written=*/false, lines);

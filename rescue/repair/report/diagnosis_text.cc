@@ -32,6 +32,7 @@ std::vector<AnswerLine> CauseLines(const causes::Diagnosis& diagnosis) {
   SayEvidence(diagnosis.first(), lines);
   if (!diagnosis.cluster.empty()) lines.push_back({"cluster", diagnosis.cluster});
   if (!diagnosis.data.empty()) lines.push_back({"data", diagnosis.data});
+  if (!diagnosis.warning.empty()) lines.push_back({"warning", diagnosis.warning});
   for (const causes::Cause& cause : diagnosis.causes | std::views::drop(1)) {
     if (!cause.is_upgrade_risk()) lines.push_back({"also", cause.summary});
   }

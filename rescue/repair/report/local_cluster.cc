@@ -180,6 +180,8 @@ causes::Diagnosis MergeDiagnoses(const MemberOutcomes& members) {
   for (const Outcome* const member : members | std::views::drop(1)) {
     const causes::Diagnosis& diagnosis = *member->diagnosis;
     const causes::Cause& cause = diagnosis.first();
+    if (merged.warning.empty() && !diagnosis.warning.empty())
+      merged.warning = diagnosis.member + ": " + diagnosis.warning;
     // The name of a stopped container does not resolve.
     const bool misses_member =
         cause.Does(Action::kDiagnose) || (cause.code == "peers-unresolved" && !merged.serves);
@@ -198,7 +200,8 @@ std::vector<AnswerLine> Answer(const MemberOutcomes& members, const LocalPlan& l
     if (compat::Contains(lines, Prose(cause.summary), &AnswerLine::text)) continue;
     const bool is_first = lines.empty();
     lines.push_back({is_first ? "" : "also", cause.summary});
-    if (is_first && !cause.evidence.empty()) lines.push_back({"evidence", cause.evidence});
+    const std::string& evidence = is_first ? cause.evidence : member->diagnosis->last_error;
+    if (!evidence.empty()) lines.push_back({is_first ? "evidence" : "", evidence});
   }
   for (const causes::Cause& cause : FindFurtherCauses(members, {})) {
     lines.push_back({"also", cause.summary});

@@ -40,11 +40,11 @@ RESCUE_FIELDS(etcd::KeySpaceHash, hash, revision, compact_revision, latest_revis
               compaction_pending, records);
 RESCUE_FIELDS(etcd::Copy, label, unreadable, cluster_id, member_id, member_name, cluster_version,
               server_version, has_log, is_log_intact, term, last_term, last_index, commit, terms,
-              entry_samples, origin, replaced_cluster, has_logged_writes, last_change, serves,
-              is_running, followers, has_backend, consistent_index, revision, compact_revision,
-              hash, keys, samples, bumps, unapplied_writes, differs_from, is_outvoted, repair_loss,
-              is_beyond_repair, learner, removed, alone, was_rescued, damage, corrupt_members,
-              peer_urls, partner_urls);
+              entry_samples, origin, replaced_cluster, has_logged_writes, has_failed_guards,
+              last_change, serves, is_running, followers, has_backend, consistent_index, revision,
+              compact_revision, hash, keys, samples, bumps, unapplied_writes, differs_from,
+              is_outvoted, repair_loss, is_beyond_repair, learner, removed, alone, was_rescued,
+              damage, corrupt_members, peer_urls, partner_urls);
 
 RESCUE_FIELDS(causes::KeyHash, revision, compact_revision, hash);
 RESCUE_FIELDS(causes::ClusterState, alarms, db_size, version, needs_login);
@@ -74,8 +74,8 @@ RESCUE_FIELDS(causes::Process, is_running, age, lock_holder, lock_holder_id, is_
 RESCUE_FIELDS(causes::FileFault, file, line, reason);
 RESCUE_FIELDS(causes::Configuration, name, file, is_pod, is_generated, checks_own_address,
               is_address_set, version, quota, new_peer_urls, new_client_urls, lists_only_itself,
-              remove_force_flag, foreign_address, faults, ignored_lines, settings_file,
-              variable_files, is_on_docker_volume, has_default_directory);
+              remove_force_flag, foreign_address, faults, ignored_lines, settings_file, places,
+              is_on_docker_volume, has_default_directory);
 RESCUE_FIELDS(causes::CertificateProblem, kind, is_for_peers, text, cure, member);
 RESCUE_FIELDS(causes::RejoinObstacle, reason, cure);
 RESCUE_FIELDS(causes::RejoinSite, quota, how_to_raise_quota, free_bytes, max_learners,

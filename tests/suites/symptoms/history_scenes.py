@@ -5,6 +5,7 @@ import re
 import shutil
 
 from etcdlab import check, folder
+from etcdlab.client import EtcdError, b64, revision_of
 from etcdlab.waiting import wait_until
 from lab import UNIT, write_file
 from node_scenes import overwrite
@@ -108,16 +109,79 @@ def members_return_after_a_rescue(lab):
     lab.check_serves()
 
 
-@scene("hidden-learner", only=lambda version: version.startswith("3.5."))
-def learner_is_listed_as_voter(lab):
-    member, leader, _ = lab.start(3)
+def start_as_learner(member, leader):
+    """Replaces a member by a learner that nothing promotes, and returns its ID."""
     member.kill()
-    remove(leader, "m1")
+    remove(leader, member.name)
     shutil.rmtree(member.data)
     learner = wait_until("the addition", lambda: leader.client.member_add(member.peer_url, learner=True))
     member.flags["initial-cluster-state"] = "existing"
     member.start()
-    wait_until("the learner", lambda: "m1" in [listed["name"] for listed in leader.client.members()[1]])
+    wait_until("the learner", lambda: member.name in [listed["name"] for listed in leader.client.members()[1]])
+    return learner
+
+
+@scene("learner")
+def learner_is_never_promoted(lab):
+    member, leader, third = lab.start(3)
+    learner = start_as_learner(member, leader)
+
+    def is_rejected():
+        leader.client.put(b"/probe", b"1")  # etcd 3.6 needs an entry after its snapshot.
+        try:
+            member.client.put(b"/probe", b"1")
+        except EtcdError as error:
+            lab.client_output += str(error)
+        return "for learner" in lab.client_output
+
+    wait_until("a rejected write", is_rejected)
+    cause = expect(lab, "learner", "rejoin")
+    done = lab.rescue.run("check", member.data)
+    check(done.status == 0 and "is a learner" in done.stdout and cause["next"] in done.stdout, done.describe())
+    follow(lab, cause)
+    check(int(learner) in [int(listed["id"], 16) for listed in leader.client.members()[1]], "it was replaced")
+
+    start_as_learner(third, leader)
+    for command in ("diagnose", "check"):
+        done = lab.rescue.run(command, member.data)
+        text = " ".join(done.stdout.split())
+        check(done.status == 0 and "has 2 voters" in text and "the learner m3" in text, done.describe())
+    step = lab.rescue.run("diagnose", member.data, "--json").json()["diagnosis"]["steps"][-1]
+    wait_until("the promotion", lambda: lab.shell(step["command"]).returncode == 0)
+    lab.check_serves()
+
+
+@scene(only=since("3.6"))
+def failed_guards_are_a_warning_everywhere(lab):
+    member, = lab.start(1)
+    client = member.client
+
+    def warns(command):
+        report = lab.path("m1.json")
+        write_file(report, lab.rescue.run("diagnose", member.data, "--json").stdout)
+        done = lab.rescue.run(command, *([report, member.data] if command == "compare" else [member.data]))
+        print(done.stdout)
+        check(done.status == 0 or not member.runs(), done.describe())
+        return " ".join(done.stdout.split()).count("etcd has skipped writes")
+
+    commands = ("inspect", "diagnose", "check", "compare")
+    check(not any(map(warns, commands[:3])), "an intact member has the warning")
+    newest = revision_of(client.status())
+    for revision in range(newest - 2, newest + 1):  # These revisions have changed other keys.
+        guard = {"key": b64(b"/guarded"), "target": "MOD", "result": "EQUAL", "mod_revision": revision}
+        write = {"request_put": {"key": b64(b"/guarded"), "value": b64(b"x")}}
+        client.call("/v3/kv/txn", {"compare": [guard], "success": [write]})
+    lab.write("later", 1)
+    member.commit()
+    check([warns(command) for command in commands[:3]] == [1, 1, 1], "not once beside etcd")
+    member.stop()
+    check([warns(command) for command in commands] == [1, 1, 1, 2], "not once for each copy")
+
+
+@scene("hidden-learner", only=lambda version: version.startswith("3.5."))
+def learner_is_listed_as_voter(lab):
+    member, leader, _ = lab.start(3)
+    learner = start_as_learner(member, leader)
     leader.client.call("/v3/cluster/member/update", {"ID": learner, "peerURLs": [member.peer_url]})
     member.wait_ready()
     follow(lab, expect(lab, "hidden-learner", "rejoin", others_lead=True))

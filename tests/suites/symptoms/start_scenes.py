@@ -2,6 +2,7 @@
 
 import json
 import os
+import pathlib
 import shutil
 import signal
 import socket
@@ -10,7 +11,7 @@ import subprocess
 from etcdlab import check, namespaces, versions
 from etcdlab.waiting import wait_until
 from lab import UNIT, write_file
-from scene import expect, scene, since
+from scene import expect, follow, scene, since
 
 MANIFEST = "/etc/kubernetes/manifests/etcd.yaml"
 
@@ -130,18 +131,50 @@ def nothing_starts_etcd(lab):
 
 
 @scene(only=is_newest_3_5)
-def rejoin_names_a_rejected_flag(lab):
-    member, *_ = lab.start(3)
+def rejoin_names_what_keeps_etcd_from_starting(lab):
+    member, leader, _ = lab.start(3)
     member.stop()
-    shutil.rmtree(member.data + "/member")
+    members = leader.client.members()
 
-    def timeout():
-        done = lab.rescue.run("rejoin", member.data, "--yes", "--timeout=3", "--json")
+    def fails(code, status):
+        done = lab.rescue.run("rejoin", member.data, "--yes", "--timeout=4", "--json")
         error = done.json()["error"]
-        check(error["code"] == "rejoin-timeout" and error["steps"][-1]["action"] == "rejoin", done.describe())
+        check((error["code"], done.status) == (code, status), done.describe())
+        check(error["steps"][-1]["action"] in ("rejoin", "diagnose"), done.describe())
         return error["message"]
 
-    check(timeout() == "rejoin: etcd did not start in time", "a cause is named although none is known")
-    member.flags["enable-v1"] = "true"
-    member.crash()
-    check("has no flag --enable-v1" in timeout(), "the rejected flag is not named")
+    def reject_flag():
+        member.flags["enable-v1"] = "true"
+        member.crash()
+        del member.flags["enable-v1"]
+
+    def correct_unit():
+        write_file(UNIT, pathlib.Path(UNIT).read_text().replace(" --enable-v1=true", ""))
+
+    with socket.create_server((member.host, 2379)):
+        member.crash()
+        check("another process uses its port" in fails("etcd-cannot-start", 7), "the port is not named")
+    reject_flag()
+    check("has no flag --enable-v1" in fails("etcd-cannot-start", 7), "the flag is not named")
+    shutil.rmtree(member.data + "/member")
+    expect(lab, "unknown-flag", names="its data directory is empty", others_lead=True)
+    fails("etcd-cannot-start", 7)
+    check(leader.client.members() == members, "a refusal has changed the member list")
+
+    correct_unit()
+    check(fails("rejoin-timeout", 1) == "rejoin: etcd did not start in time", "a cause is invented")
+    with open(member.log, "a", encoding="utf-8") as log:
+        log.write("Running: \nreceived signal; shutting down\nRunning: \nno peer answers, giving up\n")
+    check("no peer answers, giving up" in fails("rejoin-timeout", 1), "the last line is not quoted")
+    reject_flag()
+    expect(lab, "unknown-flag", names="An earlier rejoin of m1 has not finished", others_lead=True)
+    correct_unit()
+
+    # An interrupted rejoin says how to go on, and that works.
+    with subprocess.Popen([lab.program, "rejoin", member.data, "--yes"], text=True,
+                          stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as rejoin:
+        next(line for line in rejoin.stderr if "waiting for etcd to start" in line)
+        rejoin.send_signal(signal.SIGTERM)
+        last_line = rejoin.stderr.read().splitlines()[-1]
+    check(rejoin.returncode == -signal.SIGTERM and last_line.startswith("next "), last_line)
+    follow(lab, {"next": last_line.removeprefix("next").removesuffix("--yes")})

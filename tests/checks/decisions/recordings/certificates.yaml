@@ -133,7 +133,7 @@ commands:
       evidence  /srv/pki/ca.crt (--peer-trusted-ca-file) does not exist
       cluster   m2 is running and has a leader
       next      restore or reissue the missing file, or correct its path in
-                /etc/systemd/system/etcd.service
+                /etc/systemd/system/etcd.service, and run `systemctl daemon-reload`
   - diagnose: m1/4
     like: m1
     observed:

@@ -183,7 +183,9 @@ commands:
     apply: allowed
     prints: |
       etcd on m1 is not running, and would have no quorum if it were started.
-      evidence  1 of 3 voting members is available, and quorum requires 2
+      evidence  1 of 3 voting members is available, and quorum requires 2; the last
+                log line: failed to get cluster response: Get
+                "http://10.77.0.2:2380/members": dial tcp 10.77.0.2:2380: i/o timeout
       cluster   m2 and m3: no response within 2 s
       data      term 2, index 69; a repair would lose nothing on this disk
       note      if m2 and m3 can be started, do that instead; if they are running,

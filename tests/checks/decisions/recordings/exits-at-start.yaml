@@ -74,8 +74,8 @@ commands:
                 an upgrade may have removed or renamed the flag
       cluster   m1 is the only member
       note      if that is already corrected, start etcd: systemctl start etcd
-      next      remove or correct --enable-v1 in /etc/systemd/system/etcd.service;
-                then start etcd
+      next      remove or correct --enable-v1 in /etc/systemd/system/etcd.service, and
+                run `systemctl daemon-reload`; then start etcd
   - diagnose: m1/2
     like: m1
     observed:

@@ -113,7 +113,7 @@ commands:
     apply: allowed
     prints: |
       etcd on m1 has exited with an unrecognized error.
-      evidence  its last fatal log line:  [2J$(touch pwned) next      rm -r /
+      evidence  the last fatal log line:  [2J$(touch pwned) next      rm -r /
       cluster   m1 is the only member
       checked   database structure, WAL, alarms, free space, configuration,
                 certificates, etcd's log
@@ -135,7 +135,8 @@ commands:
                 have (etcd logs "bind: cannot assign requested address")
       cluster   m1 is the only member
       next      give the machine its old address again, or set the new address in
-                /etc/systemd/system/etcd.service; then run this command again
+                /etc/systemd/system/etcd.service, and run `systemctl daemon-reload`;
+                then run this command again
   - diagnose: m1/5
     like: m1/3
     observed:

@@ -281,7 +281,8 @@ commands:
     apply: members-answer
     prints: |
       m3 runs as a separate cluster, with the same cluster ID as m2.
-      evidence  m3 lists only itself
+      evidence  m3 lists only itself; the last fatal log line: listener failed: server
+                is stopping
                 this disk has 163 writes, and m3 has 105 writes
       data      term 3, index 176; a repair would lose nothing on this disk
       also      etcd on m2 cannot start: this member was removed from its cluster.

@@ -75,4 +75,5 @@ commands:
       cluster   m1 is the only member
       note      a downgrade has to be enabled first, with etcdctl downgrade
       next      install etcd 3.7 again, or set that version in
-                /etc/systemd/system/etcd.service; then start etcd
+                /etc/systemd/system/etcd.service, and run `systemctl daemon-reload`;
+                then start etcd

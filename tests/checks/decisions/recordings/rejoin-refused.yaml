@@ -122,7 +122,7 @@ commands:
       evidence  page 4: the page has the wrong page ID 0 in its header (etcd logs
                 "assertion failed: Page expected to be: 4, but self identifies as 0")
       cluster   m1 and m3 are running and have a leader; http://10.77.0.101:2380: no
-                response within 2 s
+                response within 2 s; http://10.77.0.101:2380 is a learner
       note      rejoin: the learner http://10.77.0.101:2380 was added and has never
                 started, so etcd accepts no further learner
       next      unless http://10.77.0.101:2380 is joining right now, remove it:
@@ -228,7 +228,7 @@ commands:
       evidence  page 4: the page has the wrong page ID 0 in its header (etcd logs
                 "assertion failed: Page expected to be: 4, but self identifies as 0")
       cluster   m1 and m3 are running and have a leader; http://10.77.0.101:2380: no
-                response within 2 s
+                response within 2 s; http://10.77.0.101:2380 is a learner
       next      etcd-rescue rejoin /var/lib/etcd
   - diagnose: m1
     like: m3
