@@ -6,6 +6,7 @@
 #include <catch2/catch_test_macros.hpp>
 #include <thread>
 
+#include "rescue/live/network/network.h"
 #include "rescue/live/network/stream.h"
 
 namespace rescue::host {
@@ -228,6 +229,18 @@ TEST_CASE("ASlowFailureIsRememberedUntilItIsForgotten") {
   CHECK(!names.Resolve("m1"));
   names.ForgetLookups();
   CHECK(names.Resolve("m1"));
+}
+
+TEST_CASE("TheNamesOfANetworkOutlastASecondVisitToIt") {
+  const std::optional<Network> pod =
+      Network{{}, std::make_shared<NameService>(NameConfiguration{.hosts = "10.0.0.5 etcd-0"})};
+  std::shared_ptr<const NameService> afterwards;
+  RunIn(pod, [&] {
+    RunIn(pod, [] {});
+    afterwards = CurrentNameService();
+  });
+  CHECK(afterwards == pod->names);
+  CHECK(CurrentNameService() != pod->names);
 }
 
 }  // namespace

@@ -69,22 +69,24 @@ NameConfiguration EnterNameConfigurationOf(pid_t process) {
   return ReadNameConfiguration(std::bind_front(ReadBelow, fmt::format("/proc/{}/root", process)));
 }
 
-// Registers the name service of the calling thread's namespace for as long as it lives.
+// Registers the name service of the calling thread's namespace for as long as it lives. An inner one
+// leaves the outer one in place afterwards.
 class EnteredNetwork {
  public:
   explicit EnteredNetwork(std::shared_ptr<const NameService> names) {
     const std::scoped_lock lock(Entered().mutex);
-    Entered().by_namespace[id_] = std::move(names);
+    outer_ = std::exchange(Entered().by_namespace[id_], std::move(names));
   }
   ~EnteredNetwork() {
     const std::scoped_lock lock(Entered().mutex);
-    Entered().by_namespace.erase(id_);
+    Entered().by_namespace[id_] = std::move(outer_);
   }
   EnteredNetwork(const EnteredNetwork&) = delete;
   EnteredNetwork& operator=(const EnteredNetwork&) = delete;
 
  private:
   const ino_t id_ = IdOfNamespace(PathOfThisThread("ns/net"));
+  std::shared_ptr<const NameService> outer_;
 };
 
 }  // namespace
@@ -138,7 +140,7 @@ void RunIn(const std::optional<Network>& network, const std::function<void()>& w
 std::shared_ptr<const NameService> CurrentNameService() {
   const std::scoped_lock lock(Entered().mutex);
   const auto found = Entered().by_namespace.find(IdOfNamespace(PathOfThisThread("ns/net")));
-  if (found != Entered().by_namespace.end()) return found->second;
+  if (found != Entered().by_namespace.end() && found->second) return found->second;
   return NameServiceFor(ReadNameConfiguration(ReadOrEmpty));
 }
 
