@@ -130,7 +130,8 @@ Detected Learner(const Situation& s) {
   if (!s.serves || !s.IsListedAsLearner(s.self.member) || s.IsRejoinUnfinished()) return {};
   Cause cause{.severity = Severity::kDegraded,
               .summary = fmt::format("etcd on {} is a learner, so it rejects its clients.", s.name),
-              .evidence = "it was added to the cluster, and has not been promoted to a voter",
+              .evidence = fmt::format("it has not been promoted, so the cluster has {}",
+                                      Plural(s.voters, "# voter", "# voters")),
               .note = Say("ignore this if it is joining right now, or is meant to stay a learner")};
   if (compat::Contains(s.commands.rejoin, Action::kRejoin, &Step::action)) {
     if (s.home != nullptr) return WithRejoin(s, std::move(cause));

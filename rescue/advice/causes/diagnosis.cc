@@ -328,8 +328,9 @@ Diagnosis DiagnoseLostPod(const std::string& name_space, const std::string& pod,
                   .command = fmt::format("kubectl -n {} describe pod {}", ShellWord(name_space),
                                          ShellWord(pod)),
                   .action = Action::kLook}}}};
-  for (const std::string& path : candidates)
-    diagnosis.causes.front().details.push_back("it may be meant to use /" + Printable(path, 400));
+  Cause& cause = diagnosis.causes.front();
+  if (!candidates.empty()) cause.evidence = "its etcd may use any of these directories:";
+  for (const std::string& path : candidates) cause.details.push_back("/" + Printable(path, 400));
   return diagnosis;
 }
 

@@ -115,7 +115,7 @@ std::vector<report::AnswerLine> Answer(const Readiness& readiness) {
     for (Prose& line : steps) lines.push_back(report::StepAnswer("", std::move(line)));
   }
   for (const causes::Cause& cause : readiness.diagnosis.causes) {
-    if (cause.code == "learner") lines.push_back({"note", cause.summary});
+    if (cause.code == "learner") lines.push_back({"note", ToConcern(cause).text});
     if ((cause.code == "healthy" || cause.code == "learner") && !cause.Does(Action::kNothing))
       report::SaySteps("note", cause.steps, lines);
   }
