@@ -77,7 +77,9 @@ std::ptrdiff_t RankAboveReplacement(const Situation& s, std::vector<Cause>& caus
   const auto must_not_run = [&](const Cause& cause) {
     return compat::Contains(kOtherHistory, cause.code) && cause.severity == Severity::kOutage;
   };
-  if (std::ranges::any_of(causes, must_not_run)) return 0;
+  const bool would_found_cluster = s.data.state == DataState::kEmpty &&
+                                   s.configuration.lists_only_itself && !s.IsRejoinUnfinished();
+  if (would_found_cluster || std::ranges::any_of(causes, must_not_run)) return 0;
   const auto rest = std::ranges::stable_partition(
       causes, [&](const Cause& cause) { return OutlastsReplacement(s, cause); });
   return rest.begin() - causes.begin();

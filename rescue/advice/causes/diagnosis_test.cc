@@ -590,6 +590,12 @@ TEST_CASE("WhatKeepsEtcdFromStartingComesBeforeAnyReplacement") {
   const Change others[] = {
       dies_of("something new"),
       [&](Observations& seen) {
+        seen.data.state = DataState::kEmpty;
+        seen.configuration.lists_only_itself = true;
+        dies_of("flag provided but not defined: -x")(seen);
+        CHECK(Diagnose(seen).first().code == "member-emptied");
+      },
+      [&](Observations& seen) {
         ++seen.data.cluster_id;
         dies_of("flag provided but not defined: -x")(seen);
         CHECK(Diagnose(seen).first().code == "cluster-id-mismatch");

@@ -80,7 +80,7 @@ Detected IgnoredLine(const Situation& s) {
                .steps = Say("remove that line, or correct it if its setting should take effect")};
 }
 
-// For an error that only etcd's log shows.
+// For an error that only etcd's log shows. The setting is unknown, but probably beside the name.
 Cause RejectedSettings(const Situation& s) {
   const std::string& file = s.configuration.settings_file;
   return {.summary = s.Failing("") + ": it rejects its configuration.",

@@ -298,7 +298,8 @@ std::string FileOfSetting(const Unit& unit, const std::string& name) {
     for (const auto& [variable, file] : unit.places) {
       if (value.contains("${" + variable + "}") || value.contains("$" + variable)) return file;
     }
-    return file_of("ExecStart");
+    // OpenRC's command has been put together from variables.
+    if (unit.places.contains("ExecStart")) return file_of("ExecStart");
   }
   for (const auto& [variable, value] : unit.environment) {
     const auto is_flag = [&](const std::string& word) { return HasFlag(word, name); };

@@ -135,15 +135,15 @@ Status NewMember::CheckIsRunning(ClusterMember& own) {
     exit_ = causes::DescribeExit(live::ReadEtcdLog(target_, observe::NodeView(target_), {}).log);
     log_read_at_ = std::chrono::steady_clock::now();
   }
-  const Steps diagnose = {{.command = RescueCommand("diagnose"), .action = Action::kDiagnose}};
-  if (!exit_.empty()) return NotYet("etcd fails to start; " + exit_, diagnose);
+  const std::string quote = exit_.empty() ? "" : fmt::format(" ({})", exit_);
   if (has_run_ || is_started_) {
-    return NotYet(has_run_ ? "etcd has started and exited again; its log says why"
-                           : "etcd was started, and has not opened its database yet",
-                  diagnose);
+    return NotYet((has_run_ ? "etcd has started and exited again"
+                            : "etcd was started, and has not opened its database yet") +
+                      quote,
+                  {{.command = RescueCommand("diagnose"), .action = Action::kDiagnose}});
   }
   const Steps start = {HowToStart(target_)};
-  return NotYet("etcd is not running: " + TextOf(start), start);
+  return NotYet(fmt::format("etcd is not running{}: {}", quote, TextOf(start)), start);
 }
 
 // An etcd that starts on an emptied directory may still join as this learner, so it gets some time.

@@ -48,10 +48,11 @@ void SayOnInterruption(const std::string& command) {
   static const std::string kText = fmt::format(
       "\nrejoin was interrupted, and this member may not be a voter yet.\nnext      {}\n", command);
   struct sigaction action{};
-  action.sa_flags = static_cast<int>(SA_RESETHAND);
+  action.sa_flags = static_cast<int>(SA_RESETHAND | SA_NODEFER);
   action.sa_handler = [](int number) {
     [[maybe_unused]] const ssize_t written = ::write(STDERR_FILENO, kText.data(), kText.size());
     (void)::raise(number);
+    ::_exit(128 + number);  // The first process of a container survives that signal.
   };
   for (const int number : {SIGHUP, SIGINT, SIGTERM}) {
     // nohup has it ignored.
