@@ -178,9 +178,28 @@ std::size_t LineNotInUtf8(std::string_view text) {
   return 0;
 }
 
+const json& ValueAt(const json& document, std::string_view place) {
+  static const json kNothing;
+  const json::json_pointer pointer{std::string(place)};
+  return document.contains(pointer) ? document.at(pointer) : kNothing;
+}
+
 std::string TextAt(const json& document, const std::string& place) {
-  const json::json_pointer at(place);
-  return document.contains(at) && document[at].is_string() ? document[at].get<std::string>() : "";
+  const json& value = ValueAt(document, place);
+  return value.is_string() ? value.get<std::string>() : "";
+}
+
+std::vector<std::string> TextsAt(const json& document, std::string_view place) {
+  std::vector<std::string> texts;
+  for (const json& value : ValueAt(document, place)) {
+    if (value.is_string()) texts.push_back(value.get<std::string>());
+  }
+  return texts;
+}
+
+std::uint64_t NumberAt(const json& document, std::string_view place) {
+  const json& value = ValueAt(document, place);
+  return value.is_number_unsigned() ? value.get<std::uint64_t>() : 0;
 }
 
 json ToJson(const Error& error) {

@@ -26,8 +26,12 @@ std::size_t LineOfField(std::string_view text, std::string_view field);
 // The first line with letters of another encoding, which would be another text; 0: none.
 std::size_t LineNotInUtf8(std::string_view text);
 
-// The text at this place, a JSON pointer ("/plan/name"); "" when there is none.
+// The value at this place, a JSON pointer ("/plan/name"). One that is missing or has another type
+// reads as null, empty or 0.
+const nlohmann::json& ValueAt(const nlohmann::json& document, std::string_view place);
 std::string TextAt(const nlohmann::json& document, const std::string& place);
+std::vector<std::string> TextsAt(const nlohmann::json& document, std::string_view place);
+std::uint64_t NumberAt(const nlohmann::json& document, std::string_view place);
 
 nlohmann::json ToJson(const Error& error);
 

@@ -76,22 +76,17 @@ Status AskAboutPast(EtcdClient& client, const std::string& endpoint, const etcd:
 void TakeRaftStatus(std::string_view variables, etcd::Copy& copy) {
   const auto document = ParseJson(variables);
   if (!document || !document->contains("raft.status")) return;
-  const auto number = [](const nlohmann::json& object, const char* name) -> std::uint64_t {
-    return object.contains(name) && object.at(name).is_number_unsigned()
-               ? object.at(name).get<std::uint64_t>()
-               : 0;
-  };
   const nlohmann::json& status = document->at("raft.status");
-  if (number(status, "commit") == 0 ||
+  if (NumberAt(status, "/commit") == 0 ||
       raftlog::ParseMemberId(TextAt(status, "/id")) != copy.member_id)
     return;
-  copy.last_term = number(status, "term");
-  copy.last_index = number(status, "commit");
+  copy.last_term = NumberAt(status, "/term");
+  copy.last_index = NumberAt(status, "/commit");
   copy.followers.clear();
   if (!status.contains("progress") || status.at("progress").size() > kMaxFollowers) return;
   for (const auto& [id, progress] : status.at("progress").items()) {
-    copy.followers.push_back({raftlog::ParseMemberId(id).value_or(0), number(progress, "match"),
-                              number(progress, "next")});
+    copy.followers.push_back({raftlog::ParseMemberId(id).value_or(0), NumberAt(progress, "/match"),
+                              NumberAt(progress, "/next")});
   }
 }
 

@@ -9,15 +9,12 @@ ContainerState ReadContainerState(const FileView& root, const node::Layout& layo
   const auto text = ReadWhole(root, layout.manifest, 16 * kMiB);
   const auto document = ParseJson(text ? AsText(*text) : std::string_view());
   if (!document) return {};
-  const auto field = [&](const char* name) {
-    const nlohmann::json::json_pointer place(fmt::format("/State/{}", name));
-    return document->contains(place) ? document->at(place) : nlohmann::json();
-  };
-  ContainerState state{.is_restarting = field("Restarting") == true, .failure = {}};
-  const nlohmann::json code = field("ExitCode");
+  ContainerState state{.is_restarting = ValueAt(*document, "/State/Restarting") == true,
+                       .failure = {}};
+  const nlohmann::json& code = ValueAt(*document, "/State/ExitCode");
   // Higher codes stand for a signal, which `docker stop` also sends.
   constexpr int kLastExitCode = 128;
-  if (field("OOMKilled") == true) {
+  if (ValueAt(*document, "/State/OOMKilled") == true) {
     state.failure = "the container was killed for lack of memory";
   } else if (const std::string error = TextAt(*document, "/State/Error"); !error.empty()) {
     state.failure = "the container could not be started: " + Printable(error, 200);

@@ -44,7 +44,6 @@ std::string WithoutTerminalText(std::string_view text) {
 Result<ReportFile> ReadReportFile(const std::string& path) {
   constexpr std::size_t kLargest = std::size_t{64} << 20;
   constexpr std::size_t kMaxValues = 1'000'000;
-  using Pointer = nlohmann::json::json_pointer;
   const auto parse = [](std::string_view json) {
     return ParseJson(json, kDeepestJson, kMaxValues);
   };
@@ -66,10 +65,6 @@ Result<ReportFile> ReadReportFile(const std::string& path) {
     document = std::move(again);
   }
   if (!document) return unusable(document.error().Within("read " + path));
-  const nlohmann::json absent;
-  const auto at = [&](const char* pointer) -> const nlohmann::json& {
-    return document->contains(Pointer(pointer)) ? document->at(Pointer(pointer)) : absent;
-  };
   const auto refuse = [&](std::string_view object, const Error& error) {
     const std::size_t line = LineOfField(content, fmt::format("{}.{}", object, error.message));
     return Fail(ErrorKind::kUsage, error.code,
@@ -79,17 +74,19 @@ Result<ReportFile> ReadReportFile(const std::string& path) {
   };
   ReportFile file;
   file.name = std::filesystem::path(path).filename();
-  if (const nlohmann::json& member_data = at("/diagnosis/member_data"); !member_data.is_null()) {
+  if (const auto& member_data = ValueAt(*document, "/diagnosis/member_data");
+      !member_data.is_null()) {
     auto member = causes::ReadMemberReport(member_data);
     if (!member) return refuse("diagnosis.member_data", member.error());
     file.member = *std::move(member);
-    const bool is_unreadable = !file.member->is_repairable && at("/survivor").is_null();
+    const bool is_unreadable =
+        !file.member->is_repairable && ValueAt(*document, "/survivor").is_null();
     if (!file.member->has_data || is_unreadable) return file;
   }
-  auto summary = etcd::ReadSummary(at("/survivor"));
+  auto summary = etcd::ReadSummary(ValueAt(*document, "/survivor"));
   if (!summary) return refuse("survivor", summary.error());
   summary->label = path;
-  if (const nlohmann::json& stop = at("/taken_over/stop"); stop.is_string()) {
+  if (const auto& stop = ValueAt(*document, "/taken_over/stop"); stop.is_string()) {
     file.stop = fmt::format("on {}: {}", NodeOf(*summary), Escaped(stop.get<std::string>()));
   }
   file.summary = *std::move(summary);

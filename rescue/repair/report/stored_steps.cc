@@ -11,9 +11,8 @@ using nlohmann::json;
 
 // The file may have been edited, so a value that is missing or no array counts as empty.
 json ArrayAt(const json& document, const char* place) {
-  const json::json_pointer pointer(place);
-  const bool is_array = document.contains(pointer) && document.at(pointer).is_array();
-  return is_array ? document.at(pointer) : json::array();
+  const json& value = ValueAt(document, place);
+  return value.is_array() ? value : json::array();
 }
 
 Action StoredAction(const json& stored) {

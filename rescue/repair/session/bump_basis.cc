@@ -2,6 +2,7 @@
 
 #include <ctime>
 
+#include "rescue/common/base/json.h"
 #include "rescue/repair/report/markdown.h"
 
 namespace rescue::session {
@@ -51,12 +52,9 @@ etcd::BumpBasis FindBumpBasis(const datadir::Target& target, std::int64_t backup
       later ? std::min(later->time, std::max(now, kReleaseDate) + kFarthestAhead) : now);
   // The report of the last rescue survives the loss of the data directory.
   const auto kept = report::ReadKeptReport(*target.journal.files, target.journal.directory);
-  const nlohmann::json::json_pointer field("/plan/revision_after");
-  if (!kept || !*kept || !(*kept)->document.contains(field)) return basis;
-  const nlohmann::json& revision = (*kept)->document.at(field);
-  if (revision.is_number_unsigned() && revision.get<std::uint64_t>() < etcd::kRevisionLimit) {
-    basis.highest_revision = revision.get<std::uint64_t>();
-  }
+  if (!kept || !*kept) return basis;
+  const std::uint64_t revision = NumberAt((*kept)->document, "/plan/revision_after");
+  if (revision < etcd::kRevisionLimit) basis.highest_revision = revision;
   return basis;
 }
 

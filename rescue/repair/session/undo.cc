@@ -1,5 +1,6 @@
 #include "rescue/repair/session/undo.h"
 
+#include "rescue/common/base/json.h"
 #include "rescue/etcd/inspect/zeroed_sectors.h"
 #include "rescue/repair/datadir/interrupted_apply.h"
 #include "rescue/repair/report/answer.h"
@@ -31,10 +32,9 @@ Result<edit::UndoOutcome> UndoEdits(const datadir::Target& target) {
 }
 
 std::size_t CountDeletedFiles(const datadir::JournalPlace& journal) {
-  const nlohmann::json::json_pointer deleted("/disk/preparation/deleted");
   const auto kept =
       report::ReadKeptReport(*journal.files, journal.directory).value_or(std::nullopt);
-  return kept && kept->document.contains(deleted) ? kept->document.at(deleted).size() : 0;
+  return kept ? ValueAt(kept->document, "/disk/preparation/deleted").size() : 0;
 }
 
 Status RollBack(const Instance& instance) {
