@@ -287,12 +287,12 @@ bool IsSame(const Member& former, const Member& now) {
 }
 
 std::vector<Member> ToBringBack(std::vector<Member> removed, const std::vector<Member>& before) {
-  const auto never_started = [](const Member& member) { return member.name.empty(); };
-  if (before.empty() || std::ranges::none_of(removed, never_started)) return removed;
-  std::erase_if(removed, never_started);
-  for (const Member& former : before) {
+  if (before.empty()) return removed;
+  std::erase_if(removed, [](const Member& member) { return member.name.empty(); });
+  for (const Member& former : raftlog::SortedByName(before)) {
     const auto is_it = [&](const Member& member) { return IsSame(former, member); };
-    if (std::ranges::none_of(removed, is_it)) removed.push_back(former);
+    if (removed.size() < before.size() && std::ranges::none_of(removed, is_it))
+      removed.push_back(former);
   }
   return removed;
 }

@@ -22,9 +22,8 @@ std::string NodeOf(const std::string& member);
 raftlog::Member AsItListens(raftlog::Member member, const node::Manifest* etcd);
 // The same machine, before a rescue and after it.
 bool IsSame(const raftlog::Member& former, const raftlog::Member& now);
-// Who has to come back after a rescue that has removed `removed`. One that was added and never started
-// was nobody, with a typo in its address perhaps: `before` had been removed by the rescue before, and
-// is still missing.
+// Returns the members to bring back after a rescue that has removed `removed`. Those of earlier
+// rescues, `before`, stay missing unless a member that has started has taken their place.
 std::vector<raftlog::Member> ToBringBack(std::vector<raftlog::Member> removed,
                                          const std::vector<raftlog::Member>& before);
 

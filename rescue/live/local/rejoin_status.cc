@@ -93,7 +93,7 @@ report::WayBack FindWayBack(const datadir::Target& target, const etcd::Findings&
   if (FindApiServer(target) == ApiServer::kBackOff)
     way.api_server = BackOffStep(ApiServer::kBackOff);
   const auto reported = session::MissingBefore(target.journal, &findings);
-  FindMissing(reported ? *reported : RemovedInLog(findings), way);
+  FindMissing(raftlog::SortedByName(reported ? *reported : RemovedInLog(findings)), way);
   return way;
 }
 

@@ -1,6 +1,5 @@
 #include "rescue/repair/datadir/rescue_records.h"
 
-#include "rescue/common/base/json.h"
 #include "rescue/common/edit/executor.h"
 
 namespace rescue::datadir {
@@ -9,25 +8,17 @@ namespace {
 constexpr std::uint64_t kMaxRecordBytes = 16 * kMiB;
 constexpr std::size_t kMaxRemovedMembers = 16;
 
-nlohmann::json PlanField(const nlohmann::json& report, const std::string& name) {
-  const nlohmann::json::json_pointer pointer("/plan/" + name);
-  return report.contains(pointer) ? report.at(pointer) : nlohmann::json();
-}
+}  // namespace
 
-std::vector<raftlog::Member> RemovedIn(const nlohmann::json& report) {
+std::vector<raftlog::Member> MembersIn(const nlohmann::json& list) {
   std::vector<raftlog::Member> members;
-  for (const nlohmann::json& entry : PlanField(report, "removed_members")) {
-    const std::string url = TextAt(entry, "/peer_urls/0");
-    if (url.empty() || members.size() == kMaxRemovedMembers) continue;
-    members.push_back({0, TextAt(entry, "/name"), {url}, {}});
-    if (std::string client = TextAt(entry, "/client_urls/0"); !client.empty()) {
-      members.back().client_urls.push_back(std::move(client));
-    }
+  for (const nlohmann::json& entry : list) {
+    if (!entry.is_object() || members.size() == kMaxRemovedMembers) continue;
+    members.push_back(
+        {0, TextAt(entry, "/name"), TextsAt(entry, "/peer_urls"), TextsAt(entry, "/client_urls")});
   }
   return members;
 }
-
-}  // namespace
 
 RescueRecords ReadRescueRecords(const Target& target) {
   RescueRecords records;
@@ -40,26 +31,24 @@ RescueRecords ReadRescueRecords(const Target& target) {
         ReadWhole(*journal.files, JoinPath(journal.directory, entry.name), kMaxRecordBytes);
     const auto report = ParseJson(text ? AsText(*text) : "");
     if (!report) continue;
-    records.removed = RemovedIn(*report);
+    records.removed = MembersIn(ValueAt(*report, "/plan/removed_members"));
+    std::erase_if(records.removed, [](const auto& member) { return member.peer_urls.empty(); });
     const std::string cluster = TextAt(*report, "/plan/cluster_id");
     if (const auto id = ParseHex16(cluster);
         id && cluster != TextAt(*report, "/plan/former_cluster_id") &&
         TextAt(*report, "/plan/strategy") == "restore") {
       const bool goes_back =
-          report->contains("restored") && PlanField(*report, "carried_entries") == 0;
+          report->contains("restored") && ValueAt(*report, "/plan/carried_entries") == 0;
       records.origins[*id] = goes_back ? etcd::LogOrigin::kRestore : etcd::LogOrigin::kRepair;
       if (goes_back) {
         records.replaced_clusters[*id] =
             ParseHex16(TextAt(*report, "/plan/former_cluster_id")).value_or(0);
       }
     }
-    const nlohmann::json from = PlanField(*report, "revision_before");
-    const nlohmann::json to = PlanField(*report, "revision_after");
+    const std::uint64_t from = NumberAt(*report, "/plan/revision_before");
+    const std::uint64_t to = NumberAt(*report, "/plan/revision_after");
     // For a restore from a backup, the revision before is that of the replaced data.
-    if (from.is_number_unsigned() && to.is_number_unsigned() && from < to &&
-        !report->contains("restored")) {
-      records.bumps.push_back({from.get<std::uint64_t>(), to.get<std::uint64_t>()});
-    }
+    if (from < to && !report->contains("restored")) records.bumps.push_back({from, to});
   }
   return records;
 }

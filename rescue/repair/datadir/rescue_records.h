@@ -2,6 +2,7 @@
 // source is the reports beside the undo journals, which every release has written.
 #pragma once
 
+#include "rescue/common/base/json.h"
 #include "rescue/etcd/compare/copy.h"
 #include "rescue/repair/datadir/data_dir.h"
 
@@ -10,6 +11,9 @@ namespace rescue::datadir {
 struct RescueRecords : etcd::RescueTraces {
   std::vector<raftlog::Member> removed;  // by the newest rescue
 };
+
+// Reads a report's list of members, without their IDs.
+std::vector<raftlog::Member> MembersIn(const nlohmann::json& list);
 
 // A report that is missing or corrupt is left out.
 RescueRecords ReadRescueRecords(const Target& target);

@@ -224,12 +224,10 @@ std::vector<Steps> NextSteps(const Outcome& outcome) {
   const etcd::Plan& plan = *outcome.plan;
   std::vector<Member> before = outcome.missing_before;
   std::erase_if(before, [&](const Member& member) {
-    return procedures::IsSame(member, plan.cluster.survivor);
+    return member.peer_urls.empty() || procedures::IsSame(member, plan.cluster.survivor);
   });
-  std::vector<Member> lost =
+  const std::vector<Member> lost =
       raftlog::SortedByName(procedures::ToBringBack(plan.cluster.removed, before));
-  // The commands are spelled out for the first member, and most of them need its name.
-  std::ranges::stable_partition(lost, [](const Member& member) { return !member.name.empty(); });
   const node::Node& host = outcome.host;
   std::vector<Steps> steps;
   const auto add = [&](Steps item) {

@@ -340,6 +340,8 @@ json ToJson(const Command& command, const Outcome& outcome, const Status& status
     const std::vector<Steps> items = NextSteps(outcome);
     document["next_steps"] = TextsOf(items);
     document["steps"] = NumberedSteps(items);
+    json& missing = document["missing_before"] = json::array();
+    for (const auto& member : outcome.missing_before) missing.push_back(etcd::ToJson(member));
     if (std::string fetch = FetchCommand(outcome); !fetch.empty())
       document["fetch"] = std::move(fetch);
     document["applied"] = {{"journal", outcome.applied->journal_name},

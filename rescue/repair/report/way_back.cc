@@ -168,7 +168,7 @@ std::vector<AnswerLine> Answer(const WayBack& way) {
   say("learners", names[true]);
   std::vector<std::string> missing;
   missing.reserve(way.missing.size());
-  for (const Member& member : raftlog::SortedByName(way.missing)) {
+  for (const Member& member : way.missing) {
     missing.push_back(member.peer_urls.empty() ? "an unknown member" : causes::NameOf(member));
   }
   say("missing", missing);

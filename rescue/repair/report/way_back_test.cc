@@ -157,7 +157,8 @@ TEST_CASE("WhoNeverStartedIsNotBroughtBackButWhoWasMissingBefore") {
   CHECK(procedures::ToBringBack({Numbered(3), typo}, before) ==
         std::vector{Numbered(3), Numbered(2)});
   CHECK(procedures::ToBringBack({typo}, {}) == std::vector{typo});
-  CHECK(procedures::ToBringBack({Numbered(4)}, before) == std::vector{Numbered(4)});
+  CHECK(procedures::ToBringBack({Numbered(4)}, before) == std::vector{Numbered(4), Numbered(2)});
+  CHECK(procedures::ToBringBack({}, before) == before);
 }
 
 TEST_CASE("TheCureOfAnOutageComesBeforeTheWayBack") {

@@ -242,6 +242,44 @@ def corrupt_leader(bench, version):
         return cluster.check_whole(member)
 
 
+def removed_on_purpose(bench, version):
+    """A member that came back after a rescue, and was then removed, is not missing. One that only tried to join is."""
+    with RejoinCluster(bench, version) as cluster:
+        survivor, retired, absent = cluster.members
+
+        def check_missing(*members):
+            missing = json.loads(survivor.run("next", survivor.data, "--json").stdout)["next"]["missing"]
+            names = [each["name"] for each in missing if each["name"]]
+            check(names == [member.name for member in members], "missing are %s" % missing)
+
+        def remove(member):
+            listed = survivor.client.call("/v3/cluster/member/list", {})["members"]
+            own, = (each["ID"] for each in listed if each["peerURLs"] == [member.peer_url])
+            cluster.wait("the removal", lambda: survivor.client.call("/v3/cluster/member/remove", {"ID": own}))
+
+        def rescue(*options):
+            survivor.power_off()
+            survivor.run("apply", survivor.data, "--yes", *options)
+            survivor.start()
+            survivor.wait_ready()
+
+        for member in (retired, absent):
+            member.power_off()
+        rescue()
+        survivor.client.member_add(absent.peer_url, learner=True)
+        remove(absent)
+        check_missing(retired, absent)
+        retired.start()
+        retired.rejoin("--yes", "--accept-loss")
+        check_missing(absent)
+        remove(retired)
+        retired.power_off()
+        check_missing(absent)
+        rescue("--strategy", "restore", "--compact")
+        check_missing(absent)
+    return "only the member that never came back is missing"
+
+
 def after_a_rescue(bench, version, strategy):
     """The survivor missed the last writes. Then both other machines run `rejoin` at once."""
     with RejoinCluster(bench, version) as cluster:
@@ -432,6 +470,7 @@ def groups():
         group("many-keys", many_keys),
         group("refusals", refusals),
         group("only-member", only_member),
+        group("removed-on-purpose", removed_on_purpose),
         group("wrong-data", rejoin_checks.wrong_data),
         group("obstacles", rejoin_checks.obstacles),
         group("only-copy", rejoin_checks.only_copy),
