@@ -64,6 +64,7 @@ Status RestoreBuilder::Build(FileSystem& data, const edit::BuildDirectory& edit)
     if (std::exchange(is_copied, false)) RETURN_IF_ERROR(data.Remove(backend));
     used = source;
     built_ = {};
+    built_.moment = source.moment;
     built_.notes = source.avoided;
     built_.promised = plan_.plan.state;
     ASSIGN_OR_RETURN(const bool is_direct, CompactsDirectly(source, plan_));

@@ -84,6 +84,7 @@ void ExplainRestored(const etcd::Findings& restored, const RestorePlan& restore,
 
 // What a build found and did.
 struct Built : Followed {
+  Moment moment;                      // of the source without the damaged objects that were avoided
   std::uint64_t applied = 0;          // changes of the deltas
   std::uint64_t carried_entries = 0;  // of the survivor's log
   std::uint64_t copied_bytes = 0;     // of the base

@@ -19,8 +19,8 @@ Status SetBase(const std::string& path, Source& source) {
   source.base_path = path;
   source.base_revision.reset();
   ASSIGN_OR_RETURN(const auto stored, source.files->Open(path));
-  const std::string shown =
-      source.store ? NameBelow(source.label, source.root, path) : source.label;
+  std::string& shown = source.moment.file;
+  shown = source.store ? NameBelow(source.label, source.root, path) : source.label;
   ASSIGN_OR_RETURN(source.base, FindSnapshot(*stored, path, shown, ArchiveSearch::kAllEntries,
                                              source.options.unpacking));
   source.base_size = stored->size();
@@ -123,8 +123,8 @@ Status OpenPath(const std::string& path, Source& source) {
                 fmt::format("restore from {}: no such file or directory", source.label),
                 "specify a snapshot file, a copy of member/snap/db, or a directory of backups");
   }
-  RETURN_IF_ERROR(SetBase(path, source));
   source.moment = MomentOf(*status, source.label);
+  RETURN_IF_ERROR(SetBase(path, source));
   const auto& wanted = source.options.to_revision;
   if (!wanted || source.base_revision == wanted) return {};
   return Fail(ErrorKind::kUsage, "revision-in-snapshot",

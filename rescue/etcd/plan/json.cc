@@ -304,6 +304,7 @@ json ToJson(const Plan& plan) {
                    {"warnings", plan.warnings},
                    {"refuses_writes", plan.database.refuses_writes}};
   if (plan.facts.supplied) document["merged_from"] = plan.facts.supplied->from;
+  if (plan.facts.supplied) document["merged_file"] = plan.facts.supplied->file;
   if (plan.database.compaction) {
     document["compaction"] = ToJson(*plan.database.compaction);
     document["refuses_writes"] = plan.database.compaction->exceeds_quota();

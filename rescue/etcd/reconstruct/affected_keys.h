@@ -71,6 +71,7 @@ struct DatabaseLoss {
 struct SupplementUse {
   std::string name;
   std::string from;                // as the operator has named it
+  std::string file;                // the snapshot with its time, or the other member
   bool is_incomplete = false;      // It lacks revisions of its own.
   std::size_t search_limit = 0;    // the number of snapshots tried, if older ones might have helped
   std::uint64_t proven_until = 0;  // The histories are the same up to this revision.

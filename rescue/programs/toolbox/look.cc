@@ -135,29 +135,6 @@ int LookAtBackend(const PlaceWords& words, const char* name,
   });
 }
 
-int ShowAfterwards(const PlaceWords& words, const char* name,
-                   Result<std::string> (*take)(const datadir::Target&, Found&)) {
-  return ShowFound(words, name, /*has_written=*/false,
-                   [&](Looking& looking, Found& found) -> Status {
-                     PlaceWords here = words;
-                     if (here.directories.empty() && here.disks.empty()) {
-                       ASSIGN_OR_RETURN(const auto search, live::SearchMachine());
-                       here.directories = search.with_data();
-                       if (here.directories.empty() && search.elsewhere) {
-                         return Fail(*search.elsewhere);
-                       }
-                       if (here.directories.empty()) {
-                         return Fail(ErrorKind::kUsage, "no-target",
-                                     "no etcd data directory was found on this machine",
-                                     "run `etcd-rescue next` on the node of a voting member to see "
-                                     "how to add this node again");
-                       }
-                     }
-                     return looking.Beside(
-                         here, [&](const datadir::Target& target) { return take(target, found); });
-                   });
-}
-
 std::string OnlyFile(const PlaceWords& words) {
   std::error_code error;
   const bool is_file = words.directories.size() == 1 && words.disks.empty() &&

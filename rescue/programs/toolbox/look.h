@@ -68,10 +68,6 @@ int LookAtBackend(const PlaceWords& words, const char* name,
                   const std::function<Status(const ReadableFile&, Found&)>& look,
                   BackendReading reading = BackendReading::kAsItIs);
 
-// The same after a rescue, when an etcd may run there again.
-int ShowAfterwards(const PlaceWords& words, const char* name,
-                   Result<std::string> (*take)(const datadir::Target&, Found&));
-
 // "" unless all that was named is one file.
 std::string OnlyFile(const PlaceWords& words);
 

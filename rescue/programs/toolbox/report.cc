@@ -1,3 +1,4 @@
+#include "rescue/live/local/directories.h"
 #include "rescue/live/local/observe_directory.h"
 #include "rescue/live/local/rejoin_status.h"
 #include "rescue/programs/toolbox/look.h"
@@ -8,7 +9,7 @@ namespace rescue::cli {
 namespace {
 
 // It ends with what `next` says.
-Result<std::string> TakeReport(const datadir::Target& target, Found& found) {
+Result<std::string> TakeReport(const datadir::Target& target, Found& found, bool verbose) {
   const datadir::JournalPlace& journal = target.journal;
   ASSIGN_OR_RETURN(const auto kept, report::ReadKeptReport(*journal.files, journal.directory));
   const observe::Observed observed = live::Observe(target, {.check_database = false});
@@ -23,9 +24,9 @@ Result<std::string> TakeReport(const datadir::Target& target, Found& found) {
   if (!observed.error) {
     way = live::FindWayBack(target, *observed.findings, observed.observations, observed.diagnosis);
   }
-  std::string page = kept ? report::Page(*kept, way && way->runs,
-                                         way && way->runs && report::NextStep(*way).empty())
-                          : "";
+  const bool runs = way && way->runs;
+  const bool is_done = runs && report::NextStep(*way).empty();
+  std::string page = kept ? report::Page(*kept, runs, is_done, verbose) : "";
   if (page.empty()) {
     return Fail(
         ErrorKind::kRefused, "no-report",
@@ -55,14 +56,35 @@ struct ReportCommand {
     places.Declare(command);
     places.Add(command, session::Option::kJournal);
   }
-  int Run(const Typed&) const { return ShowAfterwards(places, "report", TakeReport); }
+  int Run(const Typed&) const {
+    return ShowFound(places, "report", /*has_written=*/false,
+                     std::bind_front(&ReportCommand::Read, this));
+  }
+
+  Status Read(Looking& looking, Found& found) const {
+    PlaceWords here = places;
+    if (here.directories.empty() && here.disks.empty()) {
+      ASSIGN_OR_RETURN(const auto search, live::SearchMachine());
+      here.directories = search.with_data();
+      if (here.directories.empty() && search.elsewhere) return Fail(*search.elsewhere);
+      if (here.directories.empty()) {
+        return Fail(ErrorKind::kUsage, "no-target",
+                    "no etcd data directory was found on this machine",
+                    "run `etcd-rescue next` on the node of a voting member to see how to add this "
+                    "node again");
+      }
+    }
+    return looking.Beside(here, [&](const datadir::Target& target) {
+      return TakeReport(target, found, places.verbose);
+    });
+  }
 };
 
 }  // namespace
 
 const Command kReportCommand = {
     .name = "report",
-    .help = "print the report of the last recovery: losses, changes and remaining steps",
+    .help = "print the report of the last recovery: cause, losses, changes and next steps",
     .examples = R"(
   etcd-rescue report /var/lib/etcd
   etcd-rescue report /var/lib/etcd > report.md)",

@@ -18,44 +18,36 @@ using nlohmann::json;
 constexpr std::size_t kLargestReport = 64 * kMiB;
 constexpr std::size_t kPageWidth = 80;
 
-// Somebody may have edited the file: what is not there, or is something else, is null.
-const json& At(const json& document, const char* place) {
-  static const json kNothing;
-  const json::json_pointer pointer(place);
-  return document.contains(pointer) ? document.at(pointer) : kNothing;
-}
-
-std::string TextAt(const json& document, const char* place) {
-  return Printable(rescue::TextAt(document, place), 400);
-}
-
-std::uint64_t NumberAt(const json& document, const char* place) {
-  const json& value = At(document, place);
-  return value.is_number_unsigned() ? value.get<std::uint64_t>() : 0;
-}
-
-std::vector<std::string> TextsAt(const json& document, const char* place) {
-  std::vector<std::string> texts;
-  for (const json& value : At(document, place)) {
-    if (value.is_string()) texts.push_back(value.get<std::string>());
+// Sentences contain the names of keys, files and members, which must not act as markup.
+std::string AsMarkdown(std::string_view text) {
+  std::string escaped;
+  for (const char c : Escaped(text)) {
+    const bool is_in_word =
+        !escaped.empty() && std::isalnum(static_cast<unsigned char>(escaped.back())) != 0;
+    if (std::string_view("\\`*~[<>&#").contains(c) || (c == '_' && !is_in_word)) escaped += '\\';
+    escaped += c;
   }
-  return texts;
+  return escaped;
+}
+
+std::string MarkdownAt(const json& document, const char* place) {
+  return AsMarkdown(Printable(TextAt(document, place), 400));
 }
 
 std::string Survivor(const json& document) {
-  const std::string name = TextAt(document, "/plan/survivor/name");
+  const std::string name = MarkdownAt(document, "/plan/survivor/name");
   return name.empty() ? "the surviving member" : name;
 }
 
 // "cp-2 and cp-0 are lost for good. "; who never started has only a URL.
 std::string Lost(const json& document) {
   std::vector<std::string> names;
-  const json& removed = At(document, "/plan/removed_members");
-  const auto name_of = [](const json& member) { return TextAt(member, "/name"); };
+  const json& removed = ValueAt(document, "/plan/removed_members");
+  const auto name_of = [](const json& member) { return MarkdownAt(member, "/name"); };
   for (const json& member :
        raftlog::SortedByName(std::vector<json>(removed.begin(), removed.end()), name_of)) {
     std::string name = name_of(member);
-    if (name.empty()) name = TextAt(member, "/peer_urls/0");
+    if (name.empty()) name = MarkdownAt(member, "/peer_urls/0");
     names.push_back(name.empty() ? "an unnamed member" : name);
   }
   if (names.empty()) return {};
@@ -66,7 +58,7 @@ std::string Lost(const json& document) {
 // The journal lies beside the data directory, unless somebody wanted it elsewhere.
 std::string PlaceOf(const json& document) {
   constexpr std::string_view kBeside = ".etcd-rescue";
-  std::string place = TextAt(document, "/journal");
+  std::string place = MarkdownAt(document, "/journal");
   if (!place.ends_with(kBeside)) return "the data directory";
   place.resize(place.size() - kBeside.size());
   return place;
@@ -93,20 +85,49 @@ void AddStep(std::vector<std::string>& page, std::size_t number, std::string_vie
   page.insert(page.end(), {"   ```", ""});
 }
 
+// Indented lines are neither wrapped nor read as markup.
+void AddVerbatim(std::vector<std::string>& page, const std::vector<std::string>& lines) {
+  if (!lines.empty()) page.emplace_back();
+  for (const std::string& line : lines) page.push_back("    " + Escaped(line));
+}
+
+std::string WhatWasWrong(const json& document) {
+  if (!document.contains("findings")) return "The member's data was missing or unreadable.";
+  std::vector<std::string> faults;
+  for (const json& found : ValueAt(document, "/findings/diagnoses")) {
+    if (TextAt(found, "/severity") != "note") faults.push_back(MarkdownAt(found, "/text"));
+  }
+  if (!document.contains("restored") && !ValueAt(document, "/plan/removed_members").empty())
+    faults.emplace_back("the member had no quorum without the removed members");
+  if (faults.empty()) return "The inspection found no damage in the member's data.";
+  return fmt::format("The inspection found: {}.", fmt::join(faults, "; "));
+}
+
+std::vector<std::string> ListLostKeys(const json& document) {
+  std::vector<std::string> lines = TextsAt(document, "/plan/lost_details");
+  for (const etcd::Harm harm : etcd::kHarms) {
+    for (const auto& key : TextsAt(document, fmt::format("/plan/affected_keys/{}", Name(harm))))
+      lines.push_back(fmt::format("{}: {}", Name(harm), key));
+  }
+  if (ValueAt(document, "/plan/affected_keys/complete") == false)
+    lines.emplace_back("further keys may be affected; their names were not recorded");
+  return lines;
+}
+
 std::string WhatChanged(const KeptReport& report, bool runs) {
   const json& document = report.document;
   const std::string place = PlaceOf(document);
   const std::string written = FormatSize(NumberAt(document, "/applied/data_bytes"));
   const std::uint64_t revision = NumberAt(document, "/restored/revision");
   const backup::Moment moment = {static_cast<std::int64_t>(NumberAt(document, "/backup/made")),
-                                 At(document, "/backup/made_by_file_time") == true, revision};
+                                 ValueAt(document, "/backup/made_by_file_time") == true, revision};
+  const std::string purpose = ", so that " + Survivor(document) + " is the only member";
   std::string text = revision != 0
                          ? fmt::format("The data in {} was replaced with the {} ({}).", place,
                                        backup::Describe(moment, report.written_at), written)
-                         : fmt::format(
-                               "The rescue wrote {} to {}, so that {} is the only member and has "
-                               "quorum by itself.",
-                               written, place, Survivor(document));
+                         : fmt::format("The rescue wrote {} to {}{}.", written, place,
+                                       Lost(document).empty() ? "" : purpose);
+  if (ValueAt(document, "/plan/compaction").is_object()) text += " The database was compacted.";
   const std::uint64_t before = NumberAt(document, "/plan/revision_before");
   const std::uint64_t after = NumberAt(document, "/plan/revision_after");
   if (revision == 0 && after != before) {
@@ -147,10 +168,10 @@ bool HasLostWithout(const KeptReport& report, std::string_view backup) {
   const json& document = report.document;
   return (NumberAt(document, "/plan/loss/writes") > 0 ||
           TextAt(document, "/plan/loss/bound") == "at-least") &&
-         rescue::TextAt(document, "/plan/merged_from") != backup;
+         TextAt(document, "/plan/merged_from") != backup;
 }
 
-std::string Page(const KeptReport& report, bool runs, bool is_done) {
+std::string Page(const KeptReport& report, bool runs, bool is_done, bool lists_keys) {
   const json& document = report.document;
   if (document.is_null()) {
     return fmt::format(
@@ -160,22 +181,26 @@ std::string Page(const KeptReport& report, bool runs, bool is_done) {
         "To check whether the rescue completed, run `etcd-rescue verify` while etcd is stopped.\n",
         FormatTime(report.written_at, "%-d %B %Y, %H:%M UTC"));
   }
-  if (!At(document, "/applied").is_object() || !At(document, "/plan").is_object()) return {};
+  if (!ValueAt(document, "/applied").is_object() || !ValueAt(document, "/plan").is_object())
+    return {};
   const std::string survivor = Survivor(document);
   std::vector<std::string> page;
   AddParagraph(page, fmt::format("# etcd was rescued on {}", survivor));
-  AddParagraph(
-      page,
-      fmt::format("{}: {}{} is now a single-member cluster with {}.",
-                  FormatTime(report.written_at, "%-d %B %Y, %H:%M UTC"), Lost(document), survivor,
-                  At(document, "/restored").is_object() ? "the data of a backup" : "its own data"));
+  AddParagraph(page, fmt::format("{}: {}{} is now a single-member cluster with {}.",
+                                 FormatTime(report.written_at, "%-d %B %Y, %H:%M UTC"),
+                                 Lost(document), survivor,
+                                 ValueAt(document, "/restored").is_object() ? "the data of a backup"
+                                                                            : "its own data"));
+  AddParagraph(page, "## What was wrong");
+  AddParagraph(page, WhatWasWrong(document));
   AddParagraph(page, "## What was lost");
   for (std::string text : TextsAt(document, "/plan/lost")) {
     if (!text.empty())
       text[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(text[0])));
     if (!text.ends_with('.')) text += '.';
-    AddParagraph(page, text);
+    AddParagraph(page, AsMarkdown(text));
   }
+  if (lists_keys) AddVerbatim(page, ListLostKeys(document));
   AddParagraph(
       page,
       fmt::format("How these results were determined: all of the data on the disk of {} was read "
@@ -184,6 +209,10 @@ std::string Page(const KeptReport& report, bool runs, bool is_done) {
                   survivor));
   AddParagraph(page, "## What was changed");
   AddParagraph(page, WhatChanged(report, runs));
+  if (std::string file = TextAt(document, "/backup/file"); !file.empty())
+    AddVerbatim(page, {"restored: " + file});
+  if (std::string file = TextAt(document, "/plan/merged_file"); !file.empty())
+    AddVerbatim(page, {"merged: " + file});
   AddParagraph(page, "## What is left to do");
   std::size_t number = 0;
   if (is_done) AddParagraph(page, "Nothing: the cluster works, and no member is missing.");
@@ -191,8 +220,8 @@ std::string Page(const KeptReport& report, bool runs, bool is_done) {
     AddStep(page, ++number, TextOf(item));
   }
   std::string text = Joined(page);
-  for (const json& other : At(document, "/others")) {
-    text += "\n" + Page({other, report.written_at}, runs);
+  for (const json& other : ValueAt(document, "/others")) {
+    text += "\n" + Page({other, report.written_at}, runs, /*is_done=*/false, lists_keys);
   }
   return text;
 }

@@ -28,7 +28,8 @@ Result<std::optional<KeptReport>> ReadKeptReport(const FileView& files,
 bool HasLostWithout(const KeptReport& report, std::string_view backup);
 
 // Empty for a report that is of no rescue. `runs`: an etcd has been started on the result.
-// `is_done`: its cluster has all members again.
-std::string Page(const KeptReport& report, bool runs = false, bool is_done = false);
+// `is_done`: its cluster has all members again. `lists_keys`: as with -v.
+std::string Page(const KeptReport& report, bool runs = false, bool is_done = false,
+                 bool lists_keys = false);
 
 }  // namespace rescue::report

@@ -36,6 +36,25 @@ TEST_CASE("APageSaysWhenWhoWhatWasLostAndWhatIsLeftToDo") {
   CHECK_FALSE(page.contains("d7e449522ac3789b"));
 }
 
+TEST_CASE("ARepairOfCorruptPagesIsNotDescribedAsQuorumLoss") {
+  const std::string page = PageOf(R"({"applied": {}, "plan": {"removed_members": []},
+      "findings": {"diagnoses": [{"severity": "damage", "text": "the database is corrupt"},
+                                 {"severity": "note", "text": "a detail"}]}})");
+  CHECK_THAT(page, ContainsSubstring("found: the database is corrupt.\n"));
+  CHECK_THAT(page, !ContainsSubstring("quorum") && !ContainsSubstring("so that"));
+}
+
+TEST_CASE("NamesOfKeysAndFilesAreNoMarkup") {
+  const KeptReport report = {ParseJson(R"({"applied": {}, "backup": {"file": "a\n# <b>.db"},
+      "plan": {"lost": ["keys a_b, _c_ and [d](e) <f> `g` \u001b"],
+               "affected_keys": {"corrupt": ["/h\n# i"]}}})")
+                                 .value()};
+  const std::string page = Page(report, false, false, /*lists_keys=*/true);
+  CHECK_THAT(page, ContainsSubstring(R"(Keys a_b, \_c_ and \[d](e) \<f\> \`g\` \\x1b.)"));
+  CHECK_THAT(page, ContainsSubstring("\n\n    corrupt: /h\\x0a# i\n"));
+  CHECK_THAT(page, ContainsSubstring("\n\n    restored: a\\x0a# <b>.db\n"));
+}
+
 TEST_CASE("AnEtcdThatRunsIsNotToBeStarted") {
   const KeptReport report = {ParseJson(kReport).value(), 0};
   const std::string page = Page(report, true);

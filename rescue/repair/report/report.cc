@@ -208,6 +208,8 @@ void DescribePlan(const Outcome& outcome, std::vector<AnswerLine>& lines) {
   if (plan.database.lists_again)
     Row(lines, "revision", "is bumped to {} or more", plan.database.revision_after);
   for (const auto& edit : plan.edits) Row(lines, "edit", "{}", edit::Describe(edit));
+  if (outcome.backup) Row(lines, "backup", "{}", Escaped(outcome.backup->file));
+  if (plan.facts.supplied) Row(lines, "merged", "{}", Escaped(plan.facts.supplied->file));
   List(lines, "kept", etcd::ListKept(plan));
   std::ranges::move(LossDetails(plan.facts), std::back_inserter(lines));
   List(lines, "warning", plan.warnings);
@@ -349,7 +351,8 @@ json ToJson(const Command& command, const Outcome& outcome, const Status& status
                            {"data_bytes", outcome.applied->data_bytes}};
   }
   if (outcome.backup) {
-    document["backup"] = {{"made", outcome.backup->at},
+    document["backup"] = {{"file", outcome.backup->file},
+                          {"made", outcome.backup->at},
                           {"made_by_file_time", outcome.backup->by_file},
                           {"revision", outcome.backup->revision}};
   }
@@ -483,7 +486,8 @@ Status SaveReportIn(RealFileSystem& files, const std::string& path, const std::s
   RETURN_IF_ERROR(write(".txt", text));
   RETURN_IF_ERROR(write(".json", json));
   if (auto document = ParseJson(json)) {
-    const std::string page = Page({*std::move(document), std::time(nullptr)});
+    const std::string page =
+        Page({*std::move(document), std::time(nullptr)}, false, false, /*lists_keys=*/true);
     if (!page.empty()) RETURN_IF_ERROR(write(".md", page));
   }
   return files.SyncDirectory(ParentPath(path));

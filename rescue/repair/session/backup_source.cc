@@ -249,6 +249,10 @@ Result<etcd::Findings> InspectWithBackup(const FileView& data, etcd::InspectOpti
     options.supplement = SupplementOf(chain);
     auto findings = etcd::Inspect(data, options);
     RETURN_IF_ERROR(chain.files->WasRead());
+    if (const backup::Moment& made = chain.moment; findings && findings->recovery.supplement) {
+      findings->recovery.supplement->file =
+          fmt::format("{} ({})", made.file, backup::DescribeTime(made.at, made.by_file));
+    }
     return findings;
   };
   Result<etcd::Findings> best = inspect(source);
@@ -294,6 +298,7 @@ Result<etcd::Findings> InspectAndMerge(const Request& request, const datadir::Ta
   ASSIGN_OR_RETURN(etcd::Findings findings, InspectWithSource(request, target, std::move(options)));
   auto& use = findings.recovery.supplement;
   if (use) use->from = named.from;
+  if (use && use->file.empty()) use->file = named.from;
   if (!use || use->proven_until > 0 || findings.recovery.is_lossless()) return findings;
   return Fail(ErrorKind::kRefused, "another-past",
               fmt::format("cannot merge {}: no record proves that it has this member's history",

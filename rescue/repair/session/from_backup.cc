@@ -339,10 +339,7 @@ Result<std::string> FromElsewhere::Plan(const Context& context, Place& place, Pl
   result.may_lack_certificates = MayLackCertificates(target, restore_);
   if (target.volume == nullptr && source_.base_path.ends_with("gz")) {
     std::error_code error;  // The path stays empty if the operator has named a disk.
-    result.archive = std::filesystem::canonical(
-        source_.store ? backup::NameBelow(source_.label, source_.root, source_.base_path)
-                      : source_.label,
-        error);
+    result.archive = std::filesystem::canonical(source_.moment.file, error);
   }
   if (old != nullptr && result.ways_out.empty() &&
       (context.request.command == Command::kPlan || !restore_.plan.facts.loss.none())) {
@@ -460,6 +457,7 @@ Result<std::string> FromElsewhere::Apply(const Context& context, const Place& pl
   result.applied = *applied;
   etcd::Plan& plan = *result.plan;
   plan.state = built.promised;
+  result.backup = built.moment;
   result.backup->revision = plan.state.revision;
   plan.database.revision_after = plan.state.revision + restore_.options.bump();
   if (built.compaction) {
