@@ -68,7 +68,8 @@ std::vector<report::AnswerLine> CommandLines(const RefusedCommand& refused,
   const bool lacks_only_target = words.is_guess && error.code == "no-target" && commands.empty();
   if (error.code == "not-confirmed" || lacks_only_target) {
     return {{report::NextLabel(words.places.request.change.options),
-             (undoes ? words.next.undo : words.next.apply) + report::AddedFlags(outcome) + " --yes",
+             (undoes ? words.next.undo : words.next.apply) + report::AddedFlags(outcome) +
+                 (has_prompt ? "" : " --yes"),
              true}};
   }
   return Show(commands, command == session::Command::kPlan ? "plan" : "apply",

@@ -1,5 +1,7 @@
 #include "rescue/programs/toolbox/confirmation.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <bit>
 
@@ -38,6 +40,24 @@ std::size_t Columns(std::string_view character) {
 }
 
 }  // namespace
+
+Consent FindConsent(bool yes, bool json) {
+  if (yes) return Consent::kOption;
+  if (::isatty(STDIN_FILENO) != 1) return Consent::kNowhere;
+  if (::isatty(STDOUT_FILENO) != 1) return Consent::kBehindPipe;
+  return json ? Consent::kNowhere : Consent::kPrompt;
+}
+
+Error NotConfirmed(Consent consent, bool json, std::string result, std::string_view verb) {
+  std::string hint = fmt::format("add --yes to {} without confirmation", verb);
+  if (consent == Consent::kBehindPipe) {
+    result += ": cannot ask for confirmation while the output is piped or redirected";
+    hint = fmt::format("run it without {}the pipe or redirection", json ? "--json and " : "");
+  } else if (!json) {
+    result += ": there is no terminal to ask for confirmation";
+  }
+  return {ErrorKind::kRefused, "not-confirmed", result, hint};
+}
 
 std::string ConfirmationLine::Take(std::string_view input) {
   const std::size_t end = input.find_first_of(kEndKeys);

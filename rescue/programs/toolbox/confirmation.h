@@ -9,6 +9,15 @@
 
 namespace rescue::cli {
 
+// Where the consent to write comes from. With kBehindPipe, the operator is at a terminal but may not
+// see the plan there. They are not asked, and never told to add --yes.
+enum class Consent { kOption, kPrompt, kBehindPipe, kNowhere };
+Consent FindConsent(bool yes, bool json);
+inline bool HasOperator(Consent it) { return it == Consent::kPrompt || it == Consent::kBehindPipe; }
+
+// The refusal of a command that cannot ask: "`result`: ...", and "add --yes to `verb` ...".
+Error NotConfirmed(Consent consent, bool json, std::string result, std::string_view verb);
+
 // The line that is being typed. The terminal does not echo, so this class decides what is shown:
 // everything as it was typed, with \xNN for control characters and invalid UTF-8. Only pasted text
 // that may be a secret, meant for another prompt, is hidden.

@@ -22,15 +22,6 @@ namespace {
 
 constexpr std::string_view kDeclined = "declined";
 
-// Where the consent to write comes from.
-enum class Consent { kOption, kPrompt, kNowhere };
-
-Consent FindConsent(const RescueWords& words) {
-  if (words.yes) return Consent::kOption;
-  const bool has_terminal = ::isatty(STDIN_FILENO) == 1 && ::isatty(STDOUT_FILENO) == 1;
-  return has_terminal && !words.places.json ? Consent::kPrompt : Consent::kNowhere;
-}
-
 class Conversation {
  public:
   Conversation(session::Command command, RescueWords words)
@@ -39,7 +30,7 @@ class Conversation {
   int Run() {
     if (command_ == session::Command::kPlan) return End(Plan());
     if (!WritesData(command_)) return End(Read());
-    return End(consent_ == Consent::kNowhere ? Preview() : Write());
+    return End(may_write() ? Write() : Preview());
   }
 
  private:
@@ -65,11 +56,13 @@ class Conversation {
 
   // Programs get no defaults that the first release did not have.
   bool is_for_person() const { return !words_.places.json && !words_.yes; }
-  bool may_write() const { return WritesData(command_) && consent_ != Consent::kNowhere; }
+  bool may_write() const {
+    return WritesData(command_) && (words_.yes || consent_ == Consent::kPrompt);
+  }
 
   const session::Command command_;
   const RescueWords words_;
-  const Consent consent_ = FindConsent(words_);
+  const Consent consent_ = FindConsent(words_.yes, words_.places.json);
   Console talk_{words_.places.json ? -1 : STDERR_FILENO};
   disk::UnlockCache unlocked_;
   std::optional<session::Request> request_;
@@ -111,7 +104,7 @@ Status Conversation::Write() {
   return RunPipeline();
 }
 
-// apply and undo without --yes and without a terminal only show what they would do.
+// Without --yes and without a prompt, apply and undo only show what they would do.
 Status Conversation::Preview() {
   const bool undoes = command_ == session::Command::kUndo;
   RETURN_IF_ERROR(Prepare(undoes ? session::Command::kInspect : session::Command::kPlan));
@@ -120,11 +113,7 @@ Status Conversation::Preview() {
   RETURN_IF_ERROR(RunPipeline());
   if (undoes) RETURN_IF_ERROR(report::CheckUndo(outcome_));
   if (outcome_.nothing_to_do()) return {};
-  return Fail(ErrorKind::kRefused, "not-confirmed",
-              words_.places.json
-                  ? "nothing was written"
-                  : "nothing was written: there is no terminal to ask for confirmation",
-              "add --yes to write without confirmation");
+  return Fail(NotConfirmed(consent_, words_.places.json, "nothing was written", "write"));
 }
 
 // ---- running the pipeline ----
@@ -310,7 +299,7 @@ int Conversation::End(const Status& status) {
 }
 
 int Conversation::EndWithRefusal(const Error& error) {
-  const RefusedCommand refused{command_, words_, consent_ == Consent::kPrompt, outcome_, error};
+  const RefusedCommand refused{command_, words_, HasOperator(consent_), outcome_, error};
   // Three refusals are ordinary answers for a person. Scripts still get their exit codes.
   const auto answer = [&](const std::function<void(Console&)>& say) {
     (void)Finish({}, /*has_written=*/false, say);

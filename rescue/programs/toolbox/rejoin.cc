@@ -77,9 +77,7 @@ struct RejoinCommand {
   Status Confirm(const rejoin::Outcome& outcome) const;
   std::string Repeated(const Typed& typed) const;
   Steps StepsAfter(const Error& error, const rejoin::Outcome& outcome) const;
-  bool asks() const {
-    return !yes && !json && ::isatty(STDIN_FILENO) == 1 && ::isatty(STDOUT_FILENO) == 1;
-  }
+  Consent consent() const { return FindConsent(yes, json); }
 };
 
 void RejoinCommand::Declare(CLI::App& command) {
@@ -125,16 +123,13 @@ void RejoinCommand::Declare(CLI::App& command) {
 Status RejoinCommand::Confirm(const rejoin::Outcome& outcome) const {
   const rejoin::Plan& plan = *outcome.plan;
   // A restore has already decided against the old data, so the prompt is enough.
-  if (plan.loss.needs_consent() && !accept_loss && !(plan.loss.follows_restore() && asks())) {
+  const bool is_prompt_enough = plan.loss.follows_restore() && HasOperator(consent());
+  if (plan.loss.needs_consent() && !accept_loss && !is_prompt_enough) {
     return Fail(rejoin::RefuseLoss(plan.loss, outcome.to_keep));
   }
   if (yes) return {};
-  if (!asks()) {
-    return Fail(ErrorKind::kRefused, "not-confirmed",
-                json ? "nothing was changed"
-                     : "nothing was changed: there is no terminal to ask for confirmation",
-                "add --yes to rejoin without confirmation");
-  }
+  if (consent() != Consent::kPrompt)
+    return Fail(NotConfirmed(consent(), json, "nothing was changed", "rejoin"));
   std::vector<std::string> words = {"rejoin"};
   if (!plan.name.empty() && plan.name == Printable(plan.name, 64)) {
     words.insert(words.begin(), plan.name);
@@ -158,7 +153,7 @@ std::string RejoinCommand::Repeated(const Typed& typed) const {
   for (const std::string& word : typed.words) {
     if (word != "--dry-run" && !word.starts_with("--accept-loss")) line += " " + ShellWord(word);
   }
-  return yes || asks() || dry_run ? line : line + " --yes";
+  return consent() == Consent::kNowhere && !dry_run ? line + " --yes" : line;
 }
 
 // Returns the error's steps, in which a diagnosis on this machine names the typed directory.

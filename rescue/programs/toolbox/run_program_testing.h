@@ -56,6 +56,9 @@ inline Ran RunProgram(const std::vector<std::string>& words) {
   const rescue::testing::TemporaryDirectory directory;
   std::vector<const char*> argv = {"etcd-rescue"};
   for (const auto& word : words) argv.push_back(word.c_str());
+  // A terminal would make the program answer as to a person.
+  if (::isatty(STDIN_FILENO) == 1)
+    (void)::dup2(UniqueFd(::open("/dev/null", O_RDONLY)).get(), STDIN_FILENO);
   Ran ran;
   {
     const Captured captured(directory.path() / "out");

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <filesystem>
 #include <system_error>
@@ -562,7 +563,8 @@ Status RefuseUnfinished(const Target& target, std::optional<etcd::Plan>* finish)
     const bool finishes = interrupted->finish.has_value();
     StepCommand command =
         RescueCommand(finishes ? "apply" : "undo", target.argument, target.options);
-    command.options.push_back({"--yes"});
+    // An operator at a terminal can be asked.
+    if (::isatty(STDIN_FILENO) != 1) command.options.push_back({"--yes"});
     return WithSteps(
         Fail(
             ErrorKind::kUnfinishedJournal, "unfinished-journal",

@@ -236,6 +236,7 @@ def main(description, make_bench, groups, fixture_cases=lambda folder: {}, losse
     if options.list:
         print("\n".join(_names(groups, options.long, make_bench)))
         return 0
+    os.dup2(os.open(os.devnull, os.O_RDONLY), 0)  # A terminal would make the program answer as to a person.
     own_work = not options.work
     options.work = os.path.abspath(options.work or tempfile.mkdtemp(prefix="etcd-rescue-%s-" % tier))
     if losses and options.losses:

@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import shlex
 import shutil
 import signal
 import subprocess
@@ -11,6 +12,7 @@ import time
 from etcdlab import process, versions
 from etcdlab.screen_text import lasting_text
 from terminals import Pty, check, environment, to_confirm, word_of
+from wizard_scenes import interrupt_rescue
 
 UNPRIVILEGED = ["setpriv", "--reuid=65534", "--clear-groups"]
 BOLD = b"\x1b[1m"
@@ -63,6 +65,27 @@ def a_wrong_answer_is_shown_as_typed(bench):
                   "%s, %r: exit %s, %r" % (command, typed, status, record[-200:]))
         check(bench.run(command, data, "--yes").returncode == 0, command + " --yes")
     return "%d answers, to apply and to undo" % len(answers)
+
+
+def a_pipe_is_no_reason_to_skip_the_question(bench):
+    """At a terminal, `| tee` leads to the command that asks, and never to --yes."""
+    data = bench.survivor()
+
+    def piped(*words, pipe="2>&1 | cat"):
+        script = "%s %s" % (shlex.join([bench.program, *words, data]), pipe)
+        with Pty(["bash", "-o", "pipefail", "-c", script], environment=environment("dumb")) as line:
+            status, said = line.ended(), " ".join(line.record.decode().split())
+        check(status != 0 and "--yes" not in said, "exit %d: %s" % (status, said))
+        return said
+
+    for command in ("apply", "undo"):
+        for pipe in ("2>&1 | cat", "| cat", "--json | cat"):
+            check("the pipe" in piped(command, pipe=pipe), "%s %s does not name the pipe" % (command, pipe))
+        check(bench.run(command, data, "--yes").returncode == 0, command + " --yes")
+    interrupt_rescue(bench.program, data)
+    for command in ("apply", "rejoin"):
+        check("was interrupted" in piped(command), command + " does not name the interruption")
+    return "apply and undo, also after an interruption"
 
 
 def the_survivors_name_confirms(bench):
@@ -343,6 +366,7 @@ def a_placeholder_is_no_consent(bench):
 ALL = {
     "command-who-stops-is-told": who_stops_is_told_that_nothing_was_written,
     "command-wrong-answer-is-shown": a_wrong_answer_is_shown_as_typed,
+    "command-behind-a-pipe": a_pipe_is_no_reason_to_skip_the_question,
     "command-name-confirms": the_survivors_name_confirms,
     "command-steps-fit-the-node": the_steps_fit_the_node,
     "command-only-a-backup": who_has_only_a_backup_is_led,
