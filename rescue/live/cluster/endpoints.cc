@@ -53,7 +53,9 @@ Peer AskEndpoint(const datadir::Target& target, const std::string& url) {
   auto members = status ? client.ListMembers(url) : Fail(status.error());
   if (!members && client.lacks_login()) return AskWithoutLogin(target, std::move(peer));
   if (!members) {
-    peer.problem = Printable(members.error().message, 120);
+    const bool has_answered = status || IsAccessError(members.error());
+    peer.problem = (has_answered ? "" : "no member answered there: ") +
+                   Printable(members.error().message, 120);
     return peer;
   }
   const auto own = std::ranges::find(*members, status->member_id, &raftlog::Member::id);

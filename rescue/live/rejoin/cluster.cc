@@ -70,11 +70,14 @@ std::unexpected<Error> NoneToJoin(const std::vector<Contact>& contacts, const Lo
       return ExplainAccess(contact.status.error());
     }
     has_response = has_response || contact.status.has_value();
-    problems.push_back(contact.status ? Printable(contact.endpoint) + " has no leader"
-                                      : contact.status.error().message);
+    problems.push_back(Printable(contact.endpoint) +
+                       (contact.status ? " has no leader" : ": " + contact.status.error().message));
   }
   if (problems.empty()) return OnlyMember();
-  return NoCluster(has_response ? "no-leader" : "no-cluster", problems);
+  if (has_response) return NoCluster("no-leader", problems);
+  Error error = NoCluster("no-cluster", problems).error();
+  error.message = fmt::format("rejoin: no member answered at {}", fmt::join(problems, ", or at "));
+  return Fail(std::move(error));
 }
 
 // Returns one contact for each cluster. A forced new cluster keeps its ID, so the leader counts too.

@@ -179,7 +179,7 @@ int RejoinCommand::Run(const Typed& typed) const {
   rejoin::Rejoin rejoin(std::move(complete), outcome);
   Console out(json ? -1 : STDOUT_FILENO);
   Console talk(STDERR_FILENO);
-  const Status status = [&]() -> Status {
+  Status status = [&]() -> Status {
     ASSIGN_OR_RETURN(SecretBytes password, ReadEtcdPassword(request.user, password_file));
     const Activity preparing("examining the cluster");
     RETURN_IF_ERROR(rejoin.Prepare(std::move(password)));
@@ -191,6 +191,8 @@ int RejoinCommand::Run(const Typed& typed) const {
     return rejoin.Execute({.accepts_loss = accept_loss, .was_prompted = !yes},
                           [&](const std::string& line) { talk.Line(line); });
   }();
+  if (!status && status.error().code == "no-cluster" && !request.access.endpoints.empty())
+    status.error().hint = "check the scheme and the client port, usually 2379, in --endpoints";
 
   std::vector<report::AnswerLine> last;
   if (outcome.is_verified) {

@@ -193,6 +193,14 @@ def refusals(bench, version):
         planned = member.rejoin("--dry-run")
         check("remove the old member" in planned.said and "next etcd-rescue rejoin" in planned.said, planned.said)
         check("--yes" in member.rejoin(status=7).said, "it does not say how to confirm")
+        terminal = os.openpty()
+        piped = subprocess.run(member.command(bench.program, "rejoin", member.data), stdin=terminal[1], capture_output=True, text=True, check=False)
+        check(piped.returncode == 7 and "the pipe" in piped.stderr and "--yes" not in piped.stdout + piped.stderr, piped.stderr)
+        for url in (member.url, first.url.replace("http:", "https:")):
+            error = member.check_refused("no-cluster", "--endpoints", url)["error"]
+            check("no member answered at " + url in error["message"] and "start" not in error["hint"], str(error))
+            said = member.run("diagnose", bench.path("no-data"), "--endpoints", url, status=1).said
+            check("no member answered there" in said, said)
         member.check_refused("password-in-arguments", "--user=root:x", status=2)
         member.write_unit("--force-new-cluster")
         member.check_refused("force-new-cluster")
@@ -211,7 +219,7 @@ def refusals(bench, version):
         member.wait_ready()
         set_alarm(first.client, member.id(), "CORRUPT")
         member.check_refused("no-quorum")
-    return "refused seven times, and nothing changed"
+    return "no refusal has changed anything"
 
 
 def only_member(bench, version):

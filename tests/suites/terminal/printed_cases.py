@@ -21,7 +21,7 @@ OBSTACLES = {
     r"undo": "no undo journal",
     r"report": "report",
     r"rejoin$": "specify the client URL",
-    r"rejoin": "no other member has a leader",
+    r"rejoin": "no member answered at",
     r"deleted (shop|vault|--kind)": "no deleted object",
     r"--rev ": "81234",
     r"s3://": "/etc/etcd-backup",
