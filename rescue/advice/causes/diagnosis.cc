@@ -245,6 +245,7 @@ Diagnosis Diagnose(const Observations& observations) {
   diagnosis.checked = observations.checked;
   diagnosis.unchecked = observations.unchecked;
   diagnosis.confirmed_values = observations.data.confirmed_values;
+  diagnosis.warning = observations.endpoint_problem;
   if (observations.data.summary.has_failed_guards) diagnosis.warning = etcd::kFailedGuards;
   for (const Row& row : AllRows()) {
     auto cause = IsAsked(row, diagnosis.causes) ? row.detect(situation) : std::nullopt;

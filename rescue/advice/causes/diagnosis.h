@@ -46,7 +46,7 @@ struct Diagnosis {
   std::string cluster;  // the state of the other members, in one line
   std::string data;     // this member's position, and what a repair would lose; may be empty
   std::string launch;   // how this program is run for the first cause's steps, without a shell
-  std::string warning;  // about the data, whatever the cause is; may be empty
+  std::string warning;  // about the data or --endpoints, whatever the cause is; may be empty
   // Quotes the line with which etcd or its start script has failed, unless the first cause is known
   // by that line. That cause's evidence has it too.
   std::string last_error;

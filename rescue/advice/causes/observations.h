@@ -305,6 +305,7 @@ struct Observations {
   // Members were not asked because the DNS server fails, and their names would resolve without this
   // etcd. That does not hold for the names of pods and containers.
   bool is_dns_down = false;
+  std::string endpoint_problem;  // why --endpoints did not help, if members are known without it
   Data data;
   std::vector<OtherCopy> copies;
   Access access;

@@ -234,9 +234,15 @@ MemberSurvey SurveyMembers(const datadir::Target& target, const etcd::Findings* 
   TakeOwnEntry(informants, survey.self);
   const std::vector<Member> own = {survey.self, configured.self};
   AddListedMembers(informants, own, survey.cluster_id, members);
-  if (members.empty() && !endpoints.empty()) {
+  const auto has_failed = [](const Peer& peer) {
+    return peer.members.empty() && peer.contact != Contact::kAnswered;
+  };
+  if (members.empty()) {
     std::ranges::copy_if(endpoints, std::back_inserter(survey.skipped),
                          [](const Peer& peer) { return peer.members.empty(); });
+  } else if (!endpoints.empty() && std::ranges::all_of(endpoints, has_failed)) {
+    survey.endpoint_problem = fmt::format("--endpoints {}: {}", Printable(endpoints[0].member.name),
+                                          endpoints[0].problem);
   }
   if (stored.others.empty() && target.manifest() != nullptr) {
     const std::vector<Member> callers = FindCallers(survey.self, options.logged_urls);

@@ -18,8 +18,9 @@ struct MemberSurvey {
   std::vector<Peer> others;
   // They were probed from another address than the member's, so a firewall may treat it differently.
   bool is_from_elsewhere = false;
-  std::vector<Peer> skipped;  // not probed, for the reason in Peer::problem
-  bool is_dns_down = false;   // as in causes::Observations
+  std::vector<Peer> skipped;     // not probed, for the reason in Peer::problem
+  bool is_dns_down = false;      // as in causes::Observations
+  std::string endpoint_problem;  // likewise
 };
 
 struct SurveyOptions {

@@ -106,6 +106,7 @@ void TakeSurvey(const MemberSurvey& survey, bool is_outside, causes::Observation
                            : causes::MemberState();
   seen.self.member = survey.self;
   seen.is_dns_down = survey.is_dns_down && !is_outside;
+  seen.endpoint_problem = survey.endpoint_problem;
   seen.others.clear();
   for (const auto* peers : {&survey.others, &survey.skipped}) {
     for (const Peer& peer : *peers)

@@ -88,9 +88,9 @@ RESCUE_FIELDS(causes::Commands, target, target_options, directory, start, stop, 
               shut_down, restart, access, launcher, has_etcdctl, etcdctl, etcdctl_of_others,
               etcdctl_of_leader, is_etcdctl_portable, get_etcdctl, renew, rejoin, set_aside,
               untried, leave_layer, save_first, free_disk, free_quota);
-RESCUE_FIELDS(causes::Observations, is_copy, self, others, is_dns_down, data, copies, access,
-              search, process, configuration, certificates, site, log, commands, checked,
-              unchecked);
+RESCUE_FIELDS(causes::Observations, is_copy, self, others, is_dns_down, endpoint_problem, data,
+              copies, access, search, process, configuration, certificates, site, log, commands,
+              checked, unchecked);
 
 inline std::string_view WordOf(Action action) { return Name(action); }
 

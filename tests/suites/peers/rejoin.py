@@ -199,8 +199,11 @@ def refusals(bench, version):
         for url in (member.url, first.url.replace("http:", "https:")):
             error = member.check_refused("no-cluster", "--endpoints", url)["error"]
             check("no member answered at " + url in error["message"] and "start" not in error["hint"], str(error))
-            said = member.run("diagnose", bench.path("no-data"), "--endpoints", url, status=1).said
-            check("no member answered there" in said, said)
+            for data in (bench.path("no-data"), member.data):
+                said = member.run("diagnose", data, "--endpoints", url, status=1).said
+                check("no member answered there" in said, said)
+        said = member.run("diagnose", member.data, "--endpoints", first.url, status=1).said
+        check("warning" not in said, said)
         member.check_refused("password-in-arguments", "--user=root:x", status=2)
         member.write_unit("--force-new-cluster")
         member.check_refused("force-new-cluster")
