@@ -266,6 +266,9 @@ class Systemd(Supervisor):
     def stop_command(self):
         return "systemctl stop etcd"
 
+    def configuration_file(self):
+        return UNIT
+
     def _back_off(self):
         return BACK_OFF_SECONDS
 
@@ -315,10 +318,13 @@ class Kubelet(Supervisor):
         return (f"mv {MANIFEST} /root/; "
                 'while [ -n "$(crictl ps -q --name etcd)" ]; do sleep 0.2; done')
 
+    def configuration_file(self):
+        return MOVED_MANIFEST if self._moved.exists() else MANIFEST
+
     def _back_off(self):
         return BACK_OFF_SECONDS * min(self._crashes, 3)
 
     def _write_configuration(self):
         pod = POD % {"data": DATA, "pki": PKI, "version": self.machine.rack.version}
-        file = self._moved if self._moved.exists() else self._manifest
+        file = self.machine.path(self.configuration_file())
         file.write_text(pod + "".join(f"    - {flag}\n" for flag in self.flags))

@@ -5,6 +5,7 @@ import re
 import time
 
 import hours
+import rejected_flags
 from etcdlab import recording
 from faults import has_leader, junk, remove_force_flag
 from judge import Watch
@@ -225,6 +226,16 @@ class Consoles:
     def remove_force_flag(self, machine):
         self.by_hand(machine, "the flag --force-new-cluster is removed")
         remove_force_flag(machine)
+
+    def correct_flag(self, machine, file, text):
+        """Removes the rejected flags that the text names, if they are in that file."""
+        flags = [flag for flag in rejected_flags.find(machine)
+                 if flag.partition("=")[0].lstrip("-") in text]
+        if flags and file == machine.supervisor.configuration_file():
+            self.by_hand(machine, f"{' '.join(flags)} is removed from {file}")
+            rejected_flags.remove(machine, flags)
+        else:
+            self.by_hand(machine, f"nothing to correct is found in {file}")
 
     def wait(self, machine):
         machine.supervisor.hurry()  # in place of waiting for the back-off

@@ -5,8 +5,9 @@ import signal
 
 import damage
 import founding
+import rejected_flags
 import restores
-from etcdlab import LabError, aging, folder
+from etcdlab import LabError, aging, check, folder
 from etcdlab.machines import SUBNET
 from etcdlab.platforms.base import Platform
 from etcdlab.supervisors import DATA
@@ -15,11 +16,13 @@ from judge import traces_in
 from marks import Marks
 from plans import PARTITIONS, RESTORES
 
-ONLINE = {"removed", "voter-added", "learner-added", "nospace", "hung", "elected", "compacted"}
+ONLINE = {"removed", "voter-added", "learner-added", "nospace", "hung", "elected", "compacted",
+          "unpromoted"}
 WITHOUT_DAMAGE = {"applied", "started", "promoted", "same-term", "reconnected", "busy"}
 STAYS_OFF = {"gone", "off", "asleep"}
 POWER_CUTS = {*STAYS_OFF, *damage.BY_NAME, "reboot", "stopped", "emptied", "wiped", "rollback",
-              "restored", "forced", "flag-left", "moved", "disk-full", "expired"}
+              "restored", "forced", "flag-left", "moved", "disk-full", "expired",
+              *rejected_flags.BY_FAULT}
 BUSY_WRITES = 45
 PATIENCE = 30  # seconds; a fault that has no effect by then is reported as such
 FORCE = "--force-new-cluster"
@@ -59,6 +62,36 @@ def _change_members(leader, method, body):
 
     # A leader that removes itself may exit before it responds.
     return bool(leader.rack.observe(PATIENCE, lambda: has_changed() or not leader.runs_etcd()))
+
+
+def _join_as_learner(machine, leader):
+    """Replaces a member of a whole cluster as kubeadm does, but leaves out the promotion."""
+    machines = machine.rack.machines
+    if (len(machines) == 1 or len(leader.client.member_list()) != len(machines)
+            or not all(each.client.serves() for each in machines)):
+        return False
+    if leader is machine:
+        leader = next(each for each in machines if each is not machine)
+        founding.make_leader(leader)
+    check(_change_members(leader, "remove", {"ID": machine.client.member_id()}),
+          f"{machine.name} could not be removed")
+    machine.power_off()
+    machine.wipe()
+    check(_change_members(leader, "add", {"peerURLs": [machine.peer_url], "isLearner": True}),
+          f"{machine.name} could not be added as a learner")
+    machine.configure(machines, "existing")
+    machine.power_on()
+
+    def has_caught_up():
+        ahead = leader.client.ask("maintenance/status")
+        # After a snapshot, etcd 3.6 serves no client until it has applied another entry.
+        leader.client.accepts("probe")
+        own = machine.client.ask("maintenance/status")
+        return (ahead and own and own.get("isLearner")
+                and int(own["header"]["revision"]) >= int(ahead["header"]["revision"]))
+
+    wait_until("the learner to catch up", has_caught_up)
+    return True
 
 
 def _apply_by_mistake(machine):
@@ -127,6 +160,7 @@ def _replace_machine(machine):
     machine.open_firewall()
     if not isinstance(machine.supervisor, Platform):
         remove_force_flag(machine)
+        rejected_flags.remove(machine, rejected_flags.find(machine))
 
 
 class Faults:
@@ -212,6 +246,8 @@ class Faults:
         if name == "elected":
             founding.make_leader(machine)
             return True
+        if name == "unpromoted":
+            return _join_as_learner(machine, leader)
         if name == "compacted":
             return self._compact_past(machine, leader)
         if name == "nospace":
@@ -294,6 +330,8 @@ class Faults:
                 (machine.data / "member").rename(machine.data / "member.bak")
             case "forced" | "flag-left":
                 supervisor.set_flags([*supervisor.flags, FORCE])
+            case "flag-unknown" | "flag-invalid":
+                rejected_flags.add(machine, name)
             case "disk-full":
                 _fill_disk(machine)
             case "expired":

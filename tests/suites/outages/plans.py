@@ -6,6 +6,7 @@ import random
 
 import eventful_plans
 import leftovers
+import rejected_flags
 
 DAMAGE = ["page", "db-truncated", "db-empty", "db-missing", "wal-tail", "wal-torn", "wal-missing",
           "snap-missing"]
@@ -14,6 +15,7 @@ RESTORES = ["apply-from", "etcdutl-restore"]
 HISTORIES = {"aged": 17, "full": 1, "snap": 1, "short": 1}
 SHARE_OF_RESTORES, SHARE_OF_QUIET = 0.2, 0.2  # of the rounds on kubeadm and systemd
 SHARE_OF_LEFTOVERS = 0.4  # of the same rounds
+SHARE_OF_LEARNERS, SHARE_OF_REJECTED_FLAGS = 0.1, 0.1  # of the same rounds, unless they restore
 SHARE_OF_STALE_SURVIVORS = 0.2  # of the rounds on the platforms that have several members
 SHARE_OF_HOURS = 0.7  # of the rounds that are not quiet, all of which have traffic
 OPTIONS = ("deletions", "backup", "quiet", "traffic", "hours")
@@ -112,6 +114,8 @@ def parse(text):
         raise ValueError("a plan with `then` can have neither `quiet` nor a deliberate restore")
     if plan.members_with(*RESTORES) and not plan.has_backup:
         raise ValueError("a deliberate restore needs `backup`")
+    if kind in PLATFORMS and plan.members_with("unpromoted", *rejected_flags.BY_FAULT):
+        raise ValueError("a platform promotes its learners, and writes etcd's flags itself")
     return plan
 
 
@@ -220,9 +224,34 @@ def _draw_circumstances(chance, plan):
     return words
 
 
+def _add_mistakes(chance, text):
+    """Returns the plan, perhaps with a learner before its events and a rejected flag after them."""
+    plan = parse(text)
+    if plan.kind in PLATFORMS or plan.is_eventful() or plan.members_with(*RESTORES):
+        return text
+    events = plan.all_events()
+    words = text.split()[:-len(events)]
+    members = [f"m{number}" for number in range(1, plan.size + 1)]
+    # Before 3.6, etcd accepts only one learner.
+    has_learner = (chance.random() < SHARE_OF_LEARNERS and plan.size > 1
+                   and not plan.members_with("learner-added"))
+    has_flag = chance.random() < (0.4 if has_learner else SHARE_OF_REJECTED_FLAGS)
+    if has_learner:
+        # Beside other faults, the learner seldom lasts until the cluster is otherwise healthy.
+        events = [[Fault("unpromoted", chance.choice(members))], *chance.choice([[], events, events])]
+    if has_flag:
+        faults = [fault for event in events for fault in event]
+        left = [member for member in members if Fault("gone", member) not in faults]
+        struck = [fault.member for fault in faults if fault.member in left]
+        member = chance.choice(left + struck * plan.size)
+        events.append([Fault(chance.choice(list(rejected_flags.BY_FAULT)), member)])
+    return " ".join([*words, *map(describe, events)])
+
+
 def draw(seed):
-    """Returns the text of a plan with one to three events, or of an eventful one."""
+    """Returns the text of a plan with one to five events, or of an eventful one."""
     is_eventful = seed >= eventful_plans.FIRST_SEED
     text = eventful_plans.draw(seed) if is_eventful else _draw_undisturbed(seed)
     *cluster, rest = text.split(maxsplit=4)
-    return " ".join([*cluster, *_draw_circumstances(random.Random(text), parse(text)), rest])
+    text = " ".join([*cluster, *_draw_circumstances(random.Random(text), parse(text)), rest])
+    return _add_mistakes(random.Random(f"mistakes {seed}"), text)

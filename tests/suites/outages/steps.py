@@ -24,6 +24,8 @@ CHOICE = re.compile(r"etcd-rescue compare .*--keep[ =].*")
 SAVED_FILE = re.compile(r" > (\S+\.json)$")
 WRITTEN_FILE = re.compile(r"etcd-rescue snapshot save .*--out (\S+)")
 COPY_FILE = re.compile(r"copy (\S+) to (\S+)")
+CORRECT_FLAG = re.compile(
+    r"(?:remove or )?correct (?:that setting|(?P<flag>--[\w-]+))[^;]*? in (?P<file>/[^\s;,]+)")
 CHECK_NETWORK = re.compile(r"\b(check|fix|repair|open)\b.*\b(network|firewall|peer port)")
 ABOUT_LOST_MACHINES = re.compile(r"\b(switched off|powered off|lost|gone|only member)\b")
 ABOUT_ALL_OTHERS = re.compile(r"\b(only member|all others?|the others?)\b")
@@ -257,6 +259,12 @@ class Steps:
         if found := re.fullmatch(r"on each control plane node: (.*)", text):
             for each in self._rack.switched_on():
                 self.paste(each, found[1])
+        elif found := CORRECT_FLAG.match(text):
+            # "That setting" is the one that the answer quotes.
+            consoles.correct_flag(machine, found["file"], found["flag"] or consoles.last_output)
+            if "then start etcd" in text:
+                consoles.start_etcd([machine])
+            consoles.let_settle("correcting a flag on " + machine.name)
         elif found := START_OR_STOP.search(text):
             self.do(machine, found[1])
         elif found := re.match(r"start etcd on (.*)", text):
