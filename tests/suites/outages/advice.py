@@ -1,4 +1,4 @@
-"""Finds needless alarms and harmful advice in an answer. README.md defines both.
+"""Finds needless alarms, harmful advice and other faults in an answer. README.md defines them.
 
 The text only shows what was advised. Whether that was right is decided by `truth()`, which returns
 a truth.Truth. It is called only for a suspicious text, because it reads all disks.
@@ -67,6 +67,29 @@ def find_needless_alarm(advice, truth):
     for name, step in advice.steps():
         if verb_of(step) == "rejoin" and WANTS_CONSENT.search(step) and truth().has_one_history():
             return f"it prints --accept-loss for {name}, but there is only one history"
+    return None
+
+
+def find_false_all_clear(command, status, serves, repeat):
+    """Returns a description if diagnose calls a member healthy that rejects clients, or None.
+
+    `serves()` sends requests to the member. `repeat()` runs the command again, and returns its exit
+    status: the member may have failed only after the first diagnosis.
+    """
+    if verb_of(command) != "diagnose" or "--expect" in command or status != 0:
+        return None
+    if serves() or repeat() != 0 or serves():
+        return None
+    return "it exits with 0, but etcd rejects clients"
+
+
+def find_early_removal(member_id, listed):
+    """Returns a description if rejoin has removed this member, which rejects a flag, or None.
+
+    `listed` are the IDs of the cluster's members afterwards, and none if it does not respond.
+    """
+    if listed and member_id not in listed:
+        return "it removes the member, although its etcd rejects a flag"
     return None
 
 

@@ -120,6 +120,21 @@ TRAILS = [
     ([DIAGNOSIS, ("m3", "systemctl start etcd", 0, ""), DIAGNOSIS], False),
 ]
 
+# Each row has a command, the exit statuses of its runs, whether etcd serves after each run, and
+# whether that is a false all-clear.
+ALL_CLEARS = [
+    ("diagnose", [0, 0], [False, False], True),
+    ("diagnose --json > m3.json", [0, 0], [False, False], True),
+    ("diagnose", [0], [True], False),
+    ("diagnose", [1], [False], False),
+    ("diagnose", [0, 1], [False, False], False),  # etcd has failed after the diagnosis.
+    ("diagnose", [0, 0], [False, True], False),  # It has failed, and recovered.
+    ("diagnose --expect stopped", [0, 0], [False, False], False),
+    ("apply", [0, 0], [False, False], False),
+]
+# Member 3 rejects a flag. Each row has the members after its rejoin, and whether that is a finding.
+REMOVALS = [("12", True), ("124", True), ("123", False), ("", False)]
+
 
 def _check_answers(find, rows):
     for command, output, wrong, right in rows:
@@ -136,6 +151,20 @@ def _check_trails():
         check(not any(earlier) and bool(last) == is_circle, f"trail {number}: found {last}")
 
 
+def _check_all_clears():
+    for command, statuses, serving, is_false in ALL_CLEARS:
+        run_command, serves = iter(statuses).__next__, iter(serving).__next__
+        found = advice.find_false_all_clear("etcd-rescue " + command, run_command(), serves,
+                                            run_command)
+        check(bool(found) == is_false, f"{command}, {statuses}, {serving}: found {found}")
+
+
+def _check_removals():
+    for listed, is_early in REMOVALS:
+        found = advice.find_early_removal("3", list(listed))
+        check(bool(found) == is_early, f"members {listed!r}: found {found}")
+
+
 def _check_verdicts():
     good = {**dataclasses.asdict(Record()), **dict.fromkeys(results.FINDINGS, []),
             "loss": "none", "converged": True, "second_cluster": ""}
@@ -150,5 +179,8 @@ def run():
     _check_answers(advice.find_needless_alarm, ALARMS)
     _check_answers(advice.find_harm, HARMS)
     _check_trails()
+    _check_all_clears()
+    _check_removals()
     _check_verdicts()
-    return f"{len(ALARMS) + len(HARMS)} answers, {len(TRAILS)} trails"
+    answers = sum(map(len, (ALARMS, HARMS, ALL_CLEARS, REMOVALS)))
+    return f"{answers} answers, {len(TRAILS)} trails"

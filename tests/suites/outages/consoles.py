@@ -86,7 +86,8 @@ class Consoles:
             command = _through_talosctl(machine, command)
         diagnoses = DIAGNOSES.match(command)
         variable = f"{recording.VARIABLE}={OBSERVATIONS} " if diagnoses else ""
-        status, output = machine.run(self._functions.get(machine, "") + variable + command)
+        function = self._functions.get(machine, "")
+        status, output = machine.run(function + variable + command)
         if diagnoses:
             self._play.add_diagnosis(machine.name, machine.path(OBSERVATIONS),
                                      None if "--json" in command else output)
@@ -97,6 +98,8 @@ class Consoles:
         seconds = time.monotonic() - start
         print(f"\n{machine.name}# {command}\n{shown}[exit {status}, {seconds:.1f} s]")
         self.referee.after_command(machine, as_printed, status, output, self.serves)
+        self.referee.review_health(machine, as_printed, status,
+                                   lambda: machine.run(function + command)[0])
         return status, output
 
     def converse(self, machine, verb, command, is_true):

@@ -4,12 +4,15 @@ import functools
 import re
 
 import advice
+import rejected_flags
 import truth
 from answers import REFUSED, find_named, verb_of
 from circles import Trail
 from custody import Custody
 from marks import identity
-from results import CIRCLE, FINDINGS, HARMFUL_ADVICE, NEEDLESS_ALARM
+from results import CIRCLE, EARLY_REMOVAL, FALSE_ALL_CLEAR, FINDINGS, HARMFUL_ADVICE, NEEDLESS_ALARM
+
+SERVING_SECONDS = 5  # An election is over by then.
 
 
 class Referee:
@@ -18,6 +21,7 @@ class Referee:
         self.custody = Custody(rack, clients, backup, self._named)
         self.marks, self.trail = marks, Trail()
         self._directories = []  # the members' data when the last command began
+        self._unstartable = []  # (leader, ID) of the member to be rejoined, if it rejects a flag
         self.findings = {kind: [] for kind in FINDINGS}
 
     def before_command(self, machine, command):
@@ -26,11 +30,28 @@ class Referee:
             self.custody.note_diagnosis()
         self._directories = self._read_directories()
         self.review(machine, command, "", has_served=False)
+        self._unstartable = []
+        if verb_of(command) == "rejoin" and rejected_flags.is_logged(machine):
+            self._unstartable = [(leader, member["ID"]) for leader in self._rack.leaders()
+                                 for member in leader.client.member_list()
+                                 if machine.peer_url in member["peerURLs"]]
 
     def after_command(self, machine, command, status, output, has_served):
         self._note(CIRCLE, self.trail.add(machine.name, command, status, output))
         if verb_of(command) in ("diagnose", "compare") or status in REFUSED:
             self.review(machine, command, output, has_served)
+        for leader, member_id in self._unstartable:
+            listed = [member["ID"] for member in leader.client.member_list()]
+            self._note(EARLY_REMOVAL, advice.find_early_removal(member_id, listed),
+                       f"rejoin on {machine.name}: ")
+
+    def review_health(self, machine, command, status, repeat):
+        """`repeat()` runs the command again, unseen by the operator, and returns its status."""
+        def serves():
+            return self._rack.observe(SERVING_SECONDS, machine.client.serves)
+
+        self._note(FALSE_ALL_CLEAR, advice.find_false_all_clear(command, status, serves, repeat),
+                   f"diagnose on {machine.name}: ")
 
     def review(self, machine, command, output, has_served):
         """Judges the output of a command that has not changed any data so far."""

@@ -6,8 +6,9 @@ from etcdlab.supervisors import NOT_SIMULATED
 
 GOOD = "good"
 WRONG_LOSSES = ("needless", "stated too late", "unstated", "restore undone")
-FINDINGS = DESTROYED, NEEDLESS_ALARM, CIRCLE, HARMFUL_ADVICE = (
-    "destroyed writes", "needless alarm", "circle", "harmful advice")
+FINDINGS = DESTROYED, NEEDLESS_ALARM, CIRCLE, HARMFUL_ADVICE, FALSE_ALL_CLEAR, EARLY_REMOVAL = (
+    "destroyed writes", "needless alarm", "circle", "harmful advice", "false all-clear",
+    "early removal")
 
 
 def verdict(result):
