@@ -79,6 +79,12 @@ SCENARIOS = {
         "Expired certificates must be renewed before the damaged members are compared.",
         "kubeadm 3.5 3 aged quiet deletions expired:m1+expired:m2+expired:m3 "
         "wal-tail:m1+db-truncated:m2+wal-torn:m3 stopped:m1"),
+    "learner-never-promoted": Scenario(
+        "The join has stopped halfway. The learner has all the data, but rejects every client.",
+        "kubeadm 3.5 3 aged unpromoted:m3 visit:m1"),
+    "emptied-and-flag-rejected": Scenario(
+        "The member must not be removed while its replacement could not start.",
+        "existing 3.6 3 aged emptied:m2+flag-invalid:m2 visit:m2"),
     "chart-corrupt": Scenario(
         "On the worker, etcd's pod keeps crashing, and the names of the others do not resolve.",
         "chart 3.5 3 aged page:m2 visit:m2"),
@@ -142,6 +148,12 @@ LONG = {
     "forced-and-used": Scenario(
         "Writes and a compaction follow the applied entry that --force-new-cluster has replaced.",
         "kubeadm 3.4 5 aged quiet deletions learner-added:m1 forced:m3 nospace:m2"),
+    "stopped-member-rejects-flag": Scenario(
+        "etcd exits again after the advised start, but the member is intact and must stay.",
+        "kubeadm 3.4 3 aged flag-invalid:m1+stopped:m1 visit:m1"),
+    "learner-rejects-flag": Scenario(
+        "The flag has to be corrected first, and the learner still needs its promotion afterwards.",
+        "kubeadm 3.6 3 aged traffic unpromoted:m3 flag-unknown:m3 visit:m3"),
     "chart-emptied": Scenario(
         "Only the plain-text log of etcd 3.4 tells the empty pod where the other members are.",
         "upgraded-chart 3.4 3 full backup db-missing:m3 gone:m3"),
