@@ -238,7 +238,8 @@ def _add_mistakes(chance, text):
     has_flag = chance.random() < (0.4 if has_learner else SHARE_OF_REJECTED_FLAGS)
     if has_learner:
         # Beside other faults, the learner seldom lasts until the cluster is otherwise healthy.
-        events = [[Fault("unpromoted", chance.choice(members))], *chance.choice([[], events, events])]
+        learner = Fault("unpromoted", chance.choice(members))
+        events = [[learner], *chance.choice([[], events, events])]
     if has_flag:
         faults = [fault for event in events for fault in event]
         left = [member for member in members if Fault("gone", member) not in faults]
