@@ -180,7 +180,7 @@ Detected NoAnswer(const Situation& s) {
   if (s.self.reads.is_no()) {
     Cause cause{.summary = fmt::format("etcd on {} {}, but does not serve.", s.name,
                                        s.serves ? "has a leader" : "is running"),
-                .evidence = "a linearizable read timed out",
+                .evidence = "a read request timed out",
                 .note = Say("etcd may be catching up, or be stalled by a disk or a lack of CPU"),
                 .steps = check_then_restart};
     OfferReplacement(s, "if a restart does not help, replace this member", cause);

@@ -152,6 +152,10 @@ Fact ConfirmRead(const datadir::Target& target, const Peer& peer) {
   return peer.read == ReadCheck::kConfirmed ? Fact::Yes() : ReadNow(target, peer);
 }
 
+bool IgnoresClients(const datadir::Target& target, const Peer& peer) {
+  return FailedRead(AskClientPort(target, peer, {.path = "/version"}, kToRead)).is_no();
+}
+
 std::optional<std::uint64_t> CountKeys(const datadir::Target& target,
                                        const etcd::Findings& findings, const Peer& peer) {
   constexpr std::uint64_t kMaxSizeToRead = 256 * kMiB;

@@ -11,6 +11,10 @@ namespace rescue::live {
 // Returns whether a linearizable read succeeds within five seconds. Unknown if none could be sent.
 Fact ConfirmRead(const datadir::Target& target, const Peer& peer);
 
+// Returns whether the client port accepts a connection, but does not respond within five seconds.
+// That is so until etcd has published its URLs, although it may already read for its peers.
+bool IgnoresClients(const datadir::Target& target, const Peer& peer);
+
 // Asks the local member. If that needs a login, a small database is counted from its files.
 std::optional<std::uint64_t> CountKeys(const datadir::Target& target,
                                        const etcd::Findings& findings, const Peer& peer);

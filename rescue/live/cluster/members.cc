@@ -123,7 +123,10 @@ void CheckService(const datadir::Target& target, const MemberSurvey& survey,
   const bool may_serve = serves() || (is_with_others && seen.self.reach == Reach::kAlive);
   if (may_serve && survey.local && seen.self.reach > Reach::kDown) {
     seen.self.reads = ConfirmRead(target, *survey.local);
-    if (seen.self.reads.is_yes()) seen.self.reach = Reach::kHasLeader;
+    if (seen.self.reads.is_yes()) {
+      seen.self.reach = Reach::kHasLeader;
+      if (IgnoresClients(target, *survey.local)) seen.self.reads = Fact::No();
+    }
   }
   // A member that is merely slow gets as much time as the local one.
   for (std::size_t i = 0; serves() && i < survey.others.size(); ++i) {
