@@ -22,7 +22,7 @@ std::string MovedManifestOf(const datadir::Target& target) {
 }
 
 // Returns whether etcd's unit or container was started. kubelet may still delay a static pod.
-bool StartEtcd(const Outcome& outcome, const datadir::Target& target, const Progress& progress) {
+bool StartEtcd(const Outcome& outcome, datadir::Target& target, const Progress& progress) {
   bool is_started = false;
   if (!outcome.unit.empty()) {
     is_started = StartUnit(outcome.unit);
@@ -39,6 +39,10 @@ bool StartEtcd(const Outcome& outcome, const datadir::Target& target, const Prog
   if (!moved) {
     progress(fmt::format("could not move {} back: {}", Printable(outcome.moved_manifest),
                          moved.error().message));
+  } else if (auto now = live::OpenDirectory(target.name, {}, {})) {
+    // Later advice must name the manifest in its new place.
+    target.node = std::move(now->node);
+    target.places.host = std::move(now->places.host);
   }
   return is_started;
 }
@@ -312,7 +316,7 @@ Status Rejoin::Join(Plan& plan, const Progress& progress) {
     ASSIGN_OR_RETURN(outcome_.voters, member.Verify());
     return {};
   }
-  const bool is_started = StartEtcd(outcome_, target, progress);
+  const bool is_started = StartEtcd(outcome_, machine_.target, progress);
   Status status = member.MakeVoter(is_started);
   if (!status && status.error().code == kFalseVoter && !plan.adds_voter) {
     Result<Plan> again = PlanForFalseVoter();
