@@ -65,11 +65,11 @@ Cause WithInquiry(const Situation& s, Cause cause, std::string question) {
       cause.note = Prefixed("only if diagnose says that another member works, ", s.commands.rejoin);
       return cause;
     }
-    if (!s.configuration.name.empty()) return cause;
+    if (!s.configuration.name.empty() && s.has_data()) return cause;
     Step ask = OwnCommand(s, Action::kDiagnose);
-    ask.sentence = "to ask a running member from here, add its client URL";
+    ask.sentence = "only if diagnose says that another member works, add its client URL";
     ask.command.options.push_back({"--endpoints=", "URL"});
-    cause.note.push_back(std::move(ask));
+    cause.note.insert(cause.note.begin(), std::move(ask));
     return cause;
   }
   const raftlog::Member& other = s.not_asked.front();

@@ -4,6 +4,7 @@
 
 #include <filesystem>
 
+#include "rescue/etcd/inspect/diagnosis.h"
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/live/cluster/listed_urls.h"
 #include "rescue/live/cluster/live_members.h"
@@ -87,7 +88,11 @@ Status ReadData(Machine& machine) {
   // A learner keeps its data, so a stopped one is checked in full.
   if (!is_voter && position.last_index > 0 && !local.is_running && !local.is_damaged) {
     const auto checked = etcd::Inspect(*machine.data.files);
-    local.is_damaged = checked && checked->backend && !etcd::FindCorruptStructure(*checked).empty();
+    // A learner that is still catching up may be missing from its own member list.
+    const auto is_damage = [](const etcd::Diagnosis& found) {
+      return found.severity == etcd::Severity::kDamage && found.code != "survivor-unknown";
+    };
+    local.is_damaged = checked && std::ranges::any_of(etcd::Diagnose(*checked), is_damage);
   }
   return {};
 }

@@ -31,7 +31,8 @@ class Referee:
         self._directories = self._read_directories()
         self.review(machine, command, "", has_served=False)
         self._unstartable = []
-        if verb_of(command) == "rejoin" and rejected_flags.is_logged(machine):
+        if (verb_of(command) == "rejoin" and rejected_flags.is_logged(machine)
+                and not rejected_flags.prevent_new_cluster(machine)):
             self._unstartable = [(leader, member["ID"]) for leader in self._rack.leaders()
                                  for member in leader.client.member_list()
                                  if machine.peer_url in member["peerURLs"]]

@@ -1,5 +1,7 @@
 """The flags that etcd rejects at its start: a fault adds one, and the operator removes it."""
 
+from etcdlab.machines import initial_cluster
+
 # By fault: the flag, and what etcd logs about it.
 BY_FAULT = {
     "flag-unknown": ("--snapshot-counts=10000", "not defined: -snapshot-counts"),
@@ -27,3 +29,9 @@ def is_logged(machine):
     log = machine.path(machine.supervisor.log)
     return log.exists() and any(_MESSAGES[flag] in log.read_text(errors="replace")
                                 for flag in find(machine))
+
+
+def prevent_new_cluster(machine):
+    """Returns whether etcd would found an empty cluster if its flags were corrected."""
+    lists_only_itself = f"--initial-cluster={initial_cluster([machine])}" in machine.supervisor.flags
+    return lists_only_itself and not (machine.data / "member").exists()
