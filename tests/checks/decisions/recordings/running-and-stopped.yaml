@@ -315,7 +315,9 @@ commands:
       etcd on m1 has no data.
       evidence  the data directory is empty or missing, and no other member could be
                 asked
-      note      if another member still has its data, recover that member instead
+      note      only if diagnose says that another member works, add its client URL:
+                etcd-rescue diagnose /srv/m1/etcd --endpoints=URL
+                if another member still has its data, recover that member instead
       question  is this the only member, or are all others lost or empty?
       if yes    etcd-rescue apply /srv/m1/etcd --from BACKUP
       next      on another member, if there is one: etcd-rescue diagnose
