@@ -294,20 +294,12 @@ Diagnosis Diagnose(const Observations& observations) {
   return diagnosis;
 }
 
-Status CheckNewMemberCanStart(const Observations& observations) {
-  const Situation situation(observations);
+std::optional<Cause> FindObstacleToNewMember(const Observations& observations) {
   std::vector<Cause> causes = Diagnose(observations).causes;
   // rejoin examines a lock itself, for longer.
   std::erase_if(causes, [](const Cause& cause) { return cause.code == "data-locked"; });
-  if (RankAboveReplacement(situation, causes) == 0) return {};
-  const Cause& cause = causes.front();
-  Error error(ErrorKind::kRefused, "etcd-cannot-start",
-              cause.summary + (cause.evidence.empty() ? "" : " Evidence: " + cause.evidence),
-              "nothing was changed, because a new member would fail in the same way");
-  error.steps = cause.steps;
-  if (!cause.Does(Action::kDiagnose))
-    error.steps.push_back(OwnCommand(situation, Action::kDiagnose));
-  return Fail(std::move(error));
+  if (RankAboveReplacement(Situation(observations), causes) == 0) return std::nullopt;
+  return causes.front();
 }
 
 std::string DescribeExit(const Log& log) {

@@ -66,8 +66,8 @@ inline constexpr std::string_view kDataInLayer =
 
 Diagnosis Diagnose(const Observations& observations);
 
-// Refuses with "etcd-cannot-start" if the diagnosis has a cause that a new member would have too.
-Status CheckNewMemberCanStart(const Observations& observations);
+// Returns the first cause of the diagnosis that a new member would have too.
+std::optional<Cause> FindObstacleToNewMember(const Observations& observations);
 
 // Quotes the line with which etcd or its start script has failed. Empty if there is none.
 std::string DescribeExit(const Log& log);

@@ -1,6 +1,7 @@
 #include "rescue/advice/causes/may_rejoin.h"
 
 #include "rescue/advice/causes/cures.h"
+#include "rescue/advice/causes/diagnosis.h"
 
 namespace rescue::causes {
 namespace {
@@ -374,6 +375,20 @@ Status MayRejoinOnNode(const RejoinFacts& facts) {
     return RefuseRejoin("force-new-cluster", forces->reason, "", ThenRejoin(facts, forces->cure));
   }
   return {};
+}
+
+Status CheckNewMemberCanStart(const Observations& observations) {
+  const std::optional<Cause> cause = FindObstacleToNewMember(observations);
+  if (!cause) return {};
+  Error error(ErrorKind::kRefused, "etcd-cannot-start",
+              cause->summary + (cause->evidence.empty() ? "" : " Evidence: " + cause->evidence),
+              "nothing was changed, because a new member would fail in the same way");
+  error.steps = cause->steps;
+  if (!cause->Does(Action::kDiagnose)) {
+    error.steps.push_back(OwnCommand(Situation(observations), Action::kDiagnose));
+    error.steps.back().sentence = "then check again";
+  }
+  return Fail(std::move(error));
 }
 
 Steps GetPastHiddenAlarm(const RejoinFacts& facts) {

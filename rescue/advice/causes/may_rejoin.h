@@ -7,6 +7,8 @@
 
 namespace rescue::causes {
 
+struct Observations;
+
 // Another member of the cluster that this one would join.
 struct ClusterPeer {
   raftlog::Member member;  // as that cluster lists it
@@ -116,6 +118,9 @@ Status MayRejoinOnNode(const RejoinFacts& facts);
 // kMemberInTheWay. Error::steps has the way on, where one is known. After RejoinPhase::kReplace,
 // only those of MayRejoinOnNode remain.
 Status MayRejoin(const RejoinFacts& facts);
+
+// Refuses with "etcd-cannot-start" if the node has an obstacle that a replacement does not remove.
+Status CheckNewMemberCanStart(const Observations& observations);
 
 // Returns the steps that make `successor` the leader. RejoinFacts::etcdctl must ask the current one.
 Steps HandOverSteps(const RejoinFacts& facts, const raftlog::Member& successor);
