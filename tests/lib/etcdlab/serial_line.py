@@ -12,8 +12,10 @@ class SerialLine:
     def __init__(self, fd, path):
         self.fd = fd
         self.listener = socket.socket(socket.AF_UNIX)
-        self.listener.bind(path)
+        # Clients connect as soon as the path exists, so it must not appear before listen().
+        self.listener.bind(f"{path}~")
         self.listener.listen(1)
+        os.rename(f"{path}~", path)
         self.client = None
         threading.Thread(target=self._pass, daemon=True).start()
 
