@@ -89,7 +89,7 @@ SCENARIOS = {
         "The learner cannot start, so rejoin must replace it instead of waiting for it.",
         "new 3.4 3 aged unpromoted:m1 db-empty:m1 visit:m1"),
     "first-node-emptied-and-flag-rejected": Scenario(
-        "Neither the flags nor the log name another member, and the others refer to this one.",
+        "Its flags and etcd's log output name no other member, and the others refer to this one.",
         "kubeadm 3.5 3 aged emptied:m1+flag-invalid:m1 visit:m1"),
     "chart-corrupt": Scenario(
         "On the worker, etcd's pod keeps crashing, and the names of the others do not resolve.",
