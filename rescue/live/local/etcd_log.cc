@@ -19,6 +19,7 @@ namespace rescue::live {
 namespace {
 
 constexpr std::uint64_t kMaxLogBytes = 512 * kKiB;
+constexpr std::uint64_t kMaxSeedBytes = 512;
 constexpr std::chrono::seconds kCrashLoopAge{10};
 
 // Where OpenRC and hand-written scripts put it.
@@ -250,6 +251,12 @@ TimeNs DataWrittenAt(const FileView& data) {
   return newest;
 }
 
+// etcd preallocates its WAL segments, so a small first one is that of a new member from `rejoin`.
+bool WasSeededAfter(const FileView& data, TimeNs time) {
+  const auto first = data.Stat(JoinPath(etcd::kLogDirectory, raftlog::FormatSegmentName({0, 0})));
+  return first && first->size < kMaxSeedBytes && first->modified > time;
+}
+
 // chown changes only the time of a file's status.
 bool WasOwnerChangedAfter(const datadir::Target& target, TimeNs time) {
   return target.volume == nullptr &&
@@ -300,7 +307,9 @@ EtcdLog ReadEtcdLog(const datadir::Target& target, const observe::NodeView& node
   }
   // etcd may still close its files after its last line.
   const TimeNs lag = (format == node::LogFormat::kBuffered ? 20 : 1) * kNsPerSecond;
-  if (!etcd.is_running && target.data && DataWrittenAt(*target.data) > found.written + lag) {
+  if (!etcd.is_running && target.data &&
+      (DataWrittenAt(*target.data) > found.written + lag ||
+       WasSeededAfter(*target.data, found.written))) {
     log.log = {};
   }
   if (!etcd.is_running && log.log.last_fatal.contains("permission denied") &&

@@ -163,6 +163,12 @@ def rejoin_names_what_keeps_etcd_from_starting(lab):
 
     correct_unit()
     check(fails("rejoin-timeout", 1) == "rejoin: etcd did not start in time", "a cause is invented")
+    # In a crash loop, etcd can fail on the old files a moment before rejoin replaces them.
+    with open(member.log, "a", encoding="utf-8") as log:
+        log.write('Running: \n{"level":"fatal","msg":"discovery failed","error":"member count is unequal"}\n')
+    replaced_at = next(pathlib.Path(member.data, "member/wal").glob("*.wal")).stat().st_mtime
+    os.utime(member.log, (replaced_at - 0.01, replaced_at - 0.01))
+    check(fails("rejoin-timeout", 1) == "rejoin: etcd did not start in time", "an outdated failure is quoted")
     with open(member.log, "a", encoding="utf-8") as log:
         log.write("Running: \nreceived signal; shutting down\nRunning: \nno peer answers, giving up\n")
     check("no peer answers, giving up" in fails("rejoin-timeout", 1), "the last line is not quoted")
