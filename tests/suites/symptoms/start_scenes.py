@@ -20,6 +20,14 @@ def is_newest_3_5(version):
     return version == versions.newest("3.5")
 
 
+def write_manifest(path, member):
+    write_file(path, json.dumps({"kind": "Pod", "metadata": {"name": "etcd"}, "spec": {
+        "containers": [{"name": "etcd", "image": "etcd:" + member.cluster.version,
+                        "command": ["etcd", *member.arguments()],
+                        "volumeMounts": [{"name": "data", "mountPath": member.data}]}],
+        "volumes": [{"name": "data", "hostPath": {"path": member.data}}]}}))
+
+
 @scene("unknown-flag", "address-in-use", "crash-loop")
 def exits_at_start(lab):
     member, = lab.start(1)
@@ -112,12 +120,7 @@ def nothing_starts_etcd(lab):
     lab.start(1)
     member.stop()
     os.remove(UNIT)
-    volume = {"name": "data", "hostPath": {"path": member.data}}
-    write_file(MANIFEST, json.dumps({"kind": "Pod", "metadata": {"name": "etcd"}, "spec": {
-        "containers": [{"name": "etcd", "image": "etcd:" + lab.version,
-                        "command": ["etcd", *member.arguments()],
-                        "volumeMounts": [{"name": "data", "mountPath": member.data}]}],
-        "volumes": [volume]}}))
+    write_manifest(MANIFEST, member)
     expect(lab, "stopped", names="wait for etcd", is_silent=True)
     lab.shell("find /var/lib/etcd /etc/kubernetes -exec touch -d '1 hour ago' {} +")
     namespaces.add_uptime(400)  # kubelet gets five minutes after a boot too.
@@ -184,3 +187,22 @@ def rejoin_names_what_keeps_etcd_from_starting(lab):
         last_line = rejoin.stderr.read().splitlines()[-1]
     check(rejoin.returncode == -signal.SIGTERM and last_line.startswith("next "), last_line)
     follow(lab, {"next": last_line.removeprefix("next").removesuffix("--yes")})
+
+
+@scene(only=is_newest_3_5)
+def rejoin_names_the_manifest_that_it_has_moved_back(lab):
+    member, *_ = lab.start(3)
+    member.stop()
+    shutil.rmtree(member.data + "/member")
+    os.remove(UNIT)
+    member.flags["enable-v1"] = "true"
+    os.makedirs(os.path.dirname(MANIFEST))
+    write_manifest("/etc/kubernetes/etcd.yaml", member)
+
+    with subprocess.Popen([lab.program, "rejoin", member.data, "--yes", "--timeout=8"], text=True,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as rejoin:
+        lab.wait("the manifest to be moved back", lambda: os.path.exists(MANIFEST))
+        pod = subprocess.run([lab.binary, *member.arguments()], text=True, capture_output=True, check=False)
+        write_file("/var/log/pods/kube-system_etcd-m1_0/etcd/0.log", pod.stderr)
+        printed = " ".join(rejoin.stdout.read().split())
+    check(rejoin.returncode == 1 and "--enable-v1 in " + MANIFEST in printed, printed)
