@@ -86,7 +86,9 @@ Result<datadir::Target> OpenDirectory(const std::string& data_directory,
                                       const std::string& log_directory) {
   RETURN_IF_ERROR(host::RefuseDeadMount(data_directory));
   std::error_code error;
-  const std::string real_path = std::filesystem::canonical(data_directory, error);
+  // The directory itself may have been deleted.
+  const std::string real_path =
+      std::filesystem::weakly_canonical(std::filesystem::absolute(data_directory, error), error);
   if (!error) RETURN_IF_ERROR(RefuseDeleted(real_path));
   return datadir::OpenDirectory(data_directory, journal_directory, log_directory,
                                 node::RunningEtcds());

@@ -46,11 +46,15 @@ bool IsInContainer(std::string process) {
   return false;
 }
 
+bool SharesMountNamespace(const fs::path& process) {
+  std::error_code error;
+  const auto own = fs::read_symlink("/proc/self/ns/mnt", error);
+  return !error && fs::read_symlink(process / "ns/mnt", error) == own;
+}
+
 // Whether a process is this node's: it sees the same files, or a container runtime has started it.
 bool IsOfThisNode(const fs::path& process) {
-  std::error_code error;
-  const auto files = fs::read_symlink("/proc/self/ns/mnt", error);
-  if (!error && fs::read_symlink(process / "ns/mnt", error) == files) return true;
+  if (SharesMountNamespace(process)) return true;
   const std::string groups = ReadText(process / "cgroup");
   if (groups == ReadText("/proc/self/cgroup")) return false;
   constexpr std::string_view kRuntimes[] = {"kubepods", "docker", "crio", "cri-containerd",
@@ -59,6 +63,24 @@ bool IsOfThisNode(const fs::path& process) {
          std::ranges::any_of(kRuntimes, [&](std::string_view runtime) {
            return groups.find(runtime) != std::string::npos;
          });
+}
+
+// Of the mounts that cover a path, the last one is on top. In a chroot, none may cover it.
+const MountEntry* FindTopMount(const std::vector<MountEntry>& mounts, std::string_view path) {
+  const MountEntry* top = nullptr;
+  for (const MountEntry& mount : mounts) {
+    const bool covers = After(path, mount.target).has_value();
+    if (covers && (top == nullptr || mount.target.size() >= top->target.size())) top = &mount;
+  }
+  return top;
+}
+
+// Returns the path from the root of the mount's file system.
+std::string PathOnDevice(const MountEntry& mount, std::string_view path) {
+  constexpr std::string_view kDeleted = "//deleted";  // marks a mounted directory that is gone
+  std::string_view root = mount.root;
+  if (root.ends_with(kDeleted)) root.remove_suffix(kDeleted.size());
+  return NormalPath(fmt::format("{}/{}", root, *After(path, mount.target)));
 }
 
 // Where this process has a directory of another one, which may live in a container; "" where it
@@ -72,13 +94,8 @@ std::string PathHere(pid_t process, std::string path) {
   }
   path = fs::path(path).lexically_normal();
   if (path.size() > 1 && path.ends_with('/')) path.pop_back();
-  // The last one that covers a path is on top.
-  const MountEntry* top = nullptr;
   const auto theirs = MountsIn(fmt::format("/proc/{}/mountinfo", process));
-  for (const MountEntry& mount : theirs) {
-    const bool covers = After(path, mount.target).has_value();
-    if (covers && (top == nullptr || mount.target.size() >= top->target.size())) top = &mount;
-  }
+  const MountEntry* const top = FindTopMount(theirs, path);
   if (top != nullptr && host::IsRemoteFileSystem(top->type) &&
       !host::Responds(SeenBy(process, top->target))) {
     return {};
@@ -89,8 +106,7 @@ std::string PathHere(pid_t process, std::string path) {
   };
   if (is_it(path)) return fs::canonical(path);
   if (top == nullptr) return {};
-  const std::string on_device =
-      NormalPath(fmt::format("{}/{}", top->root, *After(path, top->target)));
+  const std::string on_device = PathOnDevice(*top, path);
   // A pod's volume is mounted twice, and only its place below the pod tells whose it is.
   auto mounts = MountsIn("/proc/self/mountinfo");
   std::ranges::stable_partition(
@@ -149,6 +165,19 @@ void ReadMemberFromData(LocalMember& member) {
 
 std::string SeenBy(pid_t process, const std::string& path) {
   return fmt::format("/proc/{}/{}{}", process, path.starts_with('/') ? "root" : "cwd/", path);
+}
+
+bool IsSamePlace(pid_t process, const std::string& opened, const std::string& here) {
+  const auto locate = [](const fs::path& viewer, const std::string& path) {
+    const auto mounts = MountsIn(viewer / "mountinfo");
+    const MountEntry* const top = FindTopMount(mounts, path);
+    return top == nullptr ? std::pair(dev_t{0}, path)
+                          : std::pair(top->device, PathOnDevice(*top, path));
+  };
+  // Within one namespace, the kernel shows an open file's path from the reader's root directory.
+  const std::string other = fmt::format("/proc/{}", process);
+  return locate(SharesMountNamespace(other) ? "/proc/self" : other, opened) ==
+         locate("/proc/self", here);
 }
 
 Manifest ArgumentsOf(pid_t process) {

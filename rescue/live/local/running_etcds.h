@@ -28,6 +28,10 @@ pid_t SandboxOf(const EtcdPod& pod);
 // A path as a process sees it, for this one to open.
 std::string SeenBy(pid_t process, const std::string& path);
 
+// Returns whether the path of a file that a process has open, and a path of this process, name the
+// same place on the same file system. The file and its directories may have been deleted.
+bool IsSamePlace(pid_t process, const std::string& opened, const std::string& here);
+
 // Groups these data directories of this machine.
 std::vector<LocalCluster> FindClusters(const std::vector<std::string>& directories);
 // Returns the cluster of a data directory of this machine, with that directory's member first.

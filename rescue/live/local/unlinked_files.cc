@@ -7,6 +7,7 @@
 #include "rescue/common/base/step_list.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/live/local/process.h"
+#include "rescue/live/local/running_etcds.h"
 
 namespace rescue::live {
 namespace {
@@ -24,13 +25,22 @@ struct OpenFile {
 std::vector<OpenFile> DeletedFiles(pid_t process, const std::string& directory) {
   std::vector<OpenFile> files;
   std::error_code error;
-  for (const auto& entry : fs::directory_iterator(fmt::format("/proc/{}/fd", process), error)) {
-    std::string path = fs::read_symlink(entry.path(), error);
-    if (!path.ends_with(kGone)) continue;
-    path.resize(path.size() - kGone.size());
-    const bool counts = path == JoinPath(directory, etcd::kBackendPath) ||
-                        path.starts_with(fmt::format("{}/{}/", directory, etcd::kLogDirectory));
-    if (counts && !fs::exists(path, error)) files.push_back({std::move(path), entry.path()});
+  for (auto entry = host::EntriesOf(fmt::format("/proc/{}/fd", process));
+       entry != fs::directory_iterator(); entry.increment(error)) {
+    std::string opened = fs::read_symlink(entry->path(), error);
+    const std::size_t member = opened.rfind("/member/");
+    if (!opened.ends_with(kGone) || member == std::string::npos) continue;
+    opened.resize(opened.size() - kGone.size());
+    const std::string name = opened.substr(member + 1);
+    if (name != etcd::kBackendPath && ParentPath(name) != etcd::kLogDirectory) continue;
+    // Deleting a mount point detaches its mount, such as one for systemd's ReadWritePaths=. The
+    // paths of its files then begin at the mount.
+    if (member == 0) opened.insert(0, node::ArgumentsOf(process).data_dir);
+    // A container may have this directory at another path, and another directory at this path.
+    std::string path = JoinPath(directory, name);
+    if (node::IsSamePlace(process, opened, path) && !fs::exists(path, error)) {
+      files.push_back({std::move(path), entry->path()});
+    }
   }
   return files;
 }

@@ -1,5 +1,6 @@
 """Scenes about where diagnose runs: beside other data, and away from the member's own address."""
 
+import itertools
 import os
 import re
 import shutil
@@ -8,9 +9,12 @@ import subprocess
 from etcdlab import check, versions
 from lab import write_file
 from node_scenes import zero_leaf
-from scene import scene
+from scene import follow, paste, scene
 
 SURVIVOR = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../fixtures/survivors/3516-leader.tar.xz")
+# These mount $1 on $2. A container has its own mount point, and systemd's ReadWritePaths= uses the node's.
+AS_CONTAINER = 'mount --bind "$1" /mnt; mount -t tmpfs image "${2%/*}"; mkdir "$2"; mount --move /mnt "$2"'
+AS_SERVICE = 'mount --bind "$1" "$2"'
 
 
 def diagnosis_of(lab, *arguments):
@@ -56,6 +60,46 @@ def only_client_ports_are_reachable(lab):
     cause = diagnosis_of(lab, member.data, endpoints, "--name=m1")["diagnosis"]["causes"][0]
     check((cause["code"], cause["next"]) ==
           ("member-emptied", f"etcd-rescue rejoin {member.data} --name=m1 {endpoints}"), str(cause))
+
+
+@scene(only=lambda version: version == versions.newest_up_to("3.6"))
+def files_are_deleted_in_a_container(lab):
+    """A path in another mount namespace may name another directory than it does on the node."""
+    def start_on(volume, mounts=AS_CONTAINER):
+        member.kill()
+        member.launch(["unshare", "--mount", "sh", "-ec", mounts + '; shift 2; exec "$@"', "-",
+                       volume, member.data, lab.binary, *member.arguments()])
+        member.wait_ready()
+        member.commit()
+
+    def copy_back(*arguments):
+        cause = diagnosis_of(lab, *arguments)["diagnosis"]["causes"][0]
+        check(cause["code"] == "files-deleted", str(cause))
+        paste(lab, cause)
+        member.kill()
+
+    member, = lab.start(1)
+    member.stop()
+    other = lab.path("volume")
+    shutil.copytree(member.data, other)
+    start_on(other)
+    os.remove(os.path.join(other, "member/snap/db"))
+    os.rename(member.file("snap/db"), lab.path("db"))
+    answer = diagnosis_of(lab, member.data)
+    check("kill -STOP" not in str(answer), "it would get the database of another etcd: " + str(answer))
+    copy_back(other)
+    start_on(other)
+    lab.check_has_writes(member)
+
+    os.rename(lab.path("db"), member.file("snap/db"))
+    for mounts, is_created_again in itertools.product((AS_CONTAINER, AS_SERVICE), (True, False)):
+        start_on(member.data, mounts)
+        shutil.rmtree(member.data)
+        if is_created_again:
+            os.mkdir(member.data)
+        copy_back()
+        # etcd does not keep its .snap files open, so they are gone.
+        follow(lab, diagnosis_of(lab, member.data)["diagnosis"]["causes"][0])
 
 
 @scene(only=lambda version: version == versions.newest_up_to("3.6"))
