@@ -133,6 +133,7 @@ class Platform(Supervisor):
 
     def boot(self):
         self._has_failed = False
+        self._next_sidecar.clear()
         super().boot()
 
     def start(self):

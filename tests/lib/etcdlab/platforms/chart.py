@@ -1,12 +1,15 @@
 """A Kubernetes worker with one pod of Bitnami's chart, version 10, and its start script."""
 
+import contextlib
 import dataclasses
 import os
+import pathlib
 import re
 import shutil
 import uuid
 
 from ..machines import SUBNET, shell
+from ..supervisors import innermost_process
 from ..waiting import wait_until
 from . import cluster_dns, logs
 from .base import Platform, Waiting, as_variables
@@ -110,6 +113,17 @@ class Chart(Platform):
     def boot(self):
         self._is_wanted = self._runs_kubelet = True
         super().boot()
+
+    def is_busy(self):
+        return super().is_busy() or (self.machine.is_on and self._has_pod() and not self._has_sandbox())
+
+    def _has_sandbox(self):
+        pod = self.pod
+        sandbox = pod and self._sidecars.get(pod.uid)
+        with contextlib.suppress(OSError):  # A process of its start has just ended.
+            if sandbox:
+                return pathlib.Path(f"/proc/{innermost_process(sandbox)}/comm").read_bytes() == b"pause\n"
+        return False
 
     def start_command(self):
         if not self._runs_kubelet:
