@@ -202,6 +202,12 @@ class Past:
         if not self.full:
             self.load.write(count)
 
+    def commit(self, revision):
+        """Makes every voter write this revision to its database file."""
+        for node in self.voters:
+            node.client.get(b"\0", revision)
+            node.client.call("/v3/maintenance/hash", {})
+
     def storm(self):
         """All clients at full speed, until the moment to pull a plug. Which record is the last one is the experiment: no event says when."""
         self.connect()
@@ -390,7 +396,11 @@ class Past:
             node.again()
         with contextlib.suppress(EtcdError):
             while True:
-                self.client.put(b"/large", b"x" * (60 << 10))
+                # A database fills over many commits. A fast machine would need only one, and then
+                # the survivor's would have no old revision to compact.
+                for _ in range(10):
+                    revision = self.client.put(b"/large", b"x" * (60 << 10))
+                self.commit(revision)
         self.full = True
         if not cleared:
             return

@@ -84,6 +84,10 @@ def rescue(bench, survivor, expected, acks):
         # The end of a WAL may have had the entry that set an alarm.
         if survivor.damaged == "log cut" or "An alarm may be missing" in warnings:
             judge.expected["alarms"] = judge.client.alarms()
+        # Each member raises its own NOSPACE alarm in the background, perhaps after the list was read.
+        alarms, listed = judge.client.alarms(), expected["alarms"]
+        if set(alarms) == set(listed) and len(listed) < len(alarms) <= len(expected["members"]):
+            judge.expected["alarms"] = alarms
         revision = judge.check_keys(losses_allowed=True)
         wrong.extend(judge.problems)  # to be weighed against what was said, and what etcd can do
         judge.problems.clear()
