@@ -46,6 +46,8 @@ def roll_back(cluster, member):
     member.power_off()
     shutil.rmtree(member.data)
     os.rename(member.root + "/before", member.data)
+    # After appends have failed, the leader sends only heartbeats. An append would repair the member.
+    cluster.write("without-it", 10)
 
 
 def change_a_record(_cluster, member):
