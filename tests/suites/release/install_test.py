@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the README's commands for installing and verifying against a web server on loopback.
+"""Runs the commands for installing (README.md) and verifying (SECURITY.md) against a web server on loopback.
 
 usage: install_test.py                 packs and signs two small scripts with the code of image/release
        install_test.py --release DIR   uses the files that image/release has built
@@ -9,9 +9,11 @@ The commands run as written, except that a temporary directory replaces /usr/loc
 import argparse
 import contextlib
 import functools
+import hashlib
 import http.server
 import os
 import re
+import shutil
 import subprocess
 import sys
 import tarfile
@@ -32,11 +34,11 @@ sign_release "$1" 0.0.0 "$1/release"
 """
 
 
-def readme_block(word):
-    """The README's only block of commands that contains `word`."""
-    blocks = re.findall(r"(?:^    .*\n)+", (REPOSITORY / "README.md").read_text(), re.MULTILINE)
+def find_block(page, word):
+    """Returns the page's only block of commands that contains `word`."""
+    blocks = re.findall(r"(?:^    .*\n)+", (REPOSITORY / page).read_text(), re.MULTILINE)
     found = [block for block in blocks if word in block]
-    check(len(found) == 1, f"README.md has {len(found)} blocks with {word!r}")
+    check(len(found) == 1, f"{page} has {len(found)} blocks with {word!r}")
     return found[0]
 
 
@@ -96,14 +98,29 @@ class Node:
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
 
     def install(self, address):
-        return self.run(readme_block("| sudo tar "), address)
+        return self.run(find_block("README.md", "sudo tar "), address)
 
     def verify(self, address):
-        return self.run(readme_block("minisign -V"), address)
+        return self.run(find_block(".github/SECURITY.md", "-m /usr/local/bin/etcd-rescue"), address)
 
 
 def expect(done, success, what):
     check((done.returncode == 0) == success, f"{what}: exit {done.returncode}: {done.stdout}")
+
+
+def check_forgeries(node, release, other):
+    """An archive that the signed checksums do not cover is never unpacked."""
+    name = f"etcd-rescue-{node.machine}.tar.gz"
+    forged = node.home / "forged"
+    forged.mkdir()
+    for file in ("etcd-rescue.pub", "SHA256SUMS", "SHA256SUMS.minisig"):
+        shutil.copy(release / file, forged)
+    shutil.copy(other / name, forged)
+    with serve(forged) as address:
+        expect(node.install(address), False, "installing another archive")
+        (forged / "SHA256SUMS").write_text(f"{hashlib.sha256((forged / name).read_bytes()).hexdigest()}  {name}\n")
+        expect(node.install(address), False, "installing another archive with its own checksum")
+    check(not node.program.exists(), "a forged archive was unpacked")
 
 
 def check_machine(node, release, address, other_address):
@@ -129,8 +146,9 @@ def check_machine(node, release, address, other_address):
     node.program.write_bytes(packed + b"\n")
     expect(node.verify(address), False, "verifying a modified program")
 
-    expect(node.install(other_address), True, "installing a release that has another key")
-    expect(node.verify(other_address), False, "verifying a release that has another key")
+    node.program.unlink()
+    expect(node.install(other_address), False, "installing a release that has another key")
+    check(not node.program.exists(), "a release that has another key was unpacked")
 
 
 def main():
@@ -141,9 +159,12 @@ def main():
     with tempfile.TemporaryDirectory() as name:
         work = Path(name)
         release = options.release or make_release(work / "ours")
-        with serve(release) as address, serve(make_release(work / "other")) as other_address:
+        other = make_release(work / "other")
+        with serve(release) as address, serve(other) as other_address:
             for machine in MACHINES:
-                check_machine(Node(work / machine, machine), release, address, other_address)
+                node = Node(work / machine, machine)
+                check_forgeries(node, release, other)
+                check_machine(node, release, address, other_address)
     print(f"installed and verified for {' and '.join(MACHINES)}")
 
 
