@@ -7,8 +7,9 @@
 namespace rescue::rejoin {
 namespace {
 
-// The leader heeds a rejection only for the index that it has offered, which was the end of its log
-// when it first saw the member. So the indexes are tried from there downwards.
+// The leader accepts a rejection only for the index that it has offered (raft's MaybeDecrTo): the
+// one before its last index when it added the member, or its last index if it was elected later.
+// Neither is known here, so the indexes are tried downwards from a little above the commit index.
 constexpr std::uint64_t kUncommittedEntries = 32;
 constexpr std::uint64_t kMaxRejections = 4096;
 constexpr std::chrono::seconds kToRelay{1};
