@@ -25,6 +25,7 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--from-backup", action="store_true")
     parser.add_argument("--keys", type=int, default=2000)
     parser.add_argument("--accel", choices=["kvm", "tcg"])
+    parser.add_argument("--check", metavar="DISK")
     parser.add_argument("--etcd", required=True)
     parser.add_argument("--etcdctl", required=True)
     parser.add_argument("--agent", help="run this program in User-Mode Linux instead of booting the image")
@@ -49,6 +50,8 @@ def prepare_scene(options: argparse.Namespace, files: Files, story: Story) -> de
 
 def run_steps(options: argparse.Namespace, files: Files, story: Story) -> str:
     """Returns the verdict of a successful rescue, and raises an exception otherwise."""
+    if options.check:
+        return demo_practice.check_disk(options.check, files, options.etcd, options.etcdctl, story)
     with disaster.ProcessWatch() as watch:
         with demo_build.image_built_meanwhile(options.build, story) if options.build else contextlib.nullcontext():
             scene = prepare_scene(options, files, story)
@@ -87,15 +90,9 @@ def explain_failure(error: Exception, options: argparse.Namespace, story: Story)
     story.line("\n" + details.rstrip() if details else "")
     if options.wizard:
         story.line("The demo's checks assume that you left the repair's settings at their defaults.")
-    if not options.keep:
+    if not options.keep and not options.check:
         story.line("Run the demo with --keep to keep its logs and disks.")
     return "FAILED: " + reason.rstrip(":")
-
-
-def describe_kept_files(files: Files, story: Story) -> None:
-    story.line(f"\nThe logs and the secret of this run are in {files.directory}")
-    if os.path.exists(files.broken_disk):
-        story.detail("broken.img is the disk before step 3, and state.img the disk after it.")
 
 
 def main() -> int:
@@ -121,7 +118,7 @@ def main() -> int:
     for ignored in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(ignored, signal.SIG_IGN)
     if files and options.keep:
-        describe_kept_files(files, story)
+        story.line(f"The logs, the secret and the disks of this run are in {files.directory}")
     elif files:
         shutil.rmtree(files.directory, ignore_errors=True)
     if status == 0 and options.practice:

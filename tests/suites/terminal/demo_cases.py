@@ -141,7 +141,8 @@ def job_rescues(bench):
 def mistakes_are_refused(_bench):
     """A wrong option is refused before the build, and a failed step ends in a verdict."""
     mistakes = {"--wizzard": "unknown option '--wizzard'", "--keys": "needs a number", "--keys=many": "not 'many'",
-                "--keep --accel xen": "kvm or tcg", "--wizard": "needs a terminal"}
+                "--keep --accel xen": "kvm or tcg", "--wizard": "needs a terminal", "--check": "needs one disk",
+                "--check /nonexistent": "is not a file", "--keep --check /nonexistent": "no other option"}
     for options, message in mistakes.items():
         done = subprocess.run([DEMO, *options.split()], capture_output=True, text=True, check=False)
         check(done.returncode == 2 and message in done.stderr.splitlines()[0], f"{options}: {done}")
