@@ -7,7 +7,7 @@ import sys
 from collections.abc import Iterator
 
 import vm
-from serial_console import ESCAPE_KEY, FIRMWARE_ENDS, attached, show
+from serial_console import BOOT_TIME, ESCAPE_KEY, Display, attached, show
 
 TIMED_OUT = 124
 STOP_SIGNALS = (signal.SIGHUP, signal.SIGTERM)
@@ -42,15 +42,12 @@ def arguments() -> argparse.Namespace:
     return options
 
 
-def follow(machine: vm.Vm, job_given: bool, timeout: float | None, hello: str) -> tuple[int, str]:
+def follow(machine: vm.Vm, display: Display, job_given: bool, timeout: float | None) -> tuple[int, str]:
     """The console to its end: the exit status, and what is to be said of it."""
     while timeout is None or machine.seconds() < timeout:
         text = machine.read(1.0)
         if text and not machine.tap:
-            show(text.replace(b"\r\n", b"\n"))
-        elif hello and FIRMWARE_ENDS.search(machine.console):
-            show(hello.encode())
-            hello = ""
+            display.show(text.replace(b"\r\n", b"\n"))
         result = machine.result()
         if text is None:
             if result:
@@ -80,18 +77,18 @@ def socket_at(path: str, machine: vm.Vm) -> Iterator[None]:
 def boot(machine: vm.Machine, job_given: bool, timeout: float | None, rpc: str = "") -> int:
     end_key, its_name = (b"\x03", "Ctrl-C") if job_given else (ESCAPE_KEY, "Ctrl-]")
     at_terminal = sys.stdin.isatty() and sys.stdout.isatty()
+    print(f"image/boot: booting {BOOT_TIME}", file=sys.stderr)
+    if machine.disks:
+        print(f"image/boot: a rescue modifies {', '.join(machine.disks)}; to keep the original, stop now and use a copy",
+              file=sys.stderr)
     try:
-        with vm.Vm(machine) as running:
-            ends = f"{its_name if at_terminal else 'Ctrl-C'} stops the VM"
-            print(f"image/boot: {running.accelerator}, {machine.memory} MiB; {ends}", file=sys.stderr)
-            if machine.disks:
-                print(f"image/boot: a rescue modifies {', '.join(machine.disks)}; to keep the original, stop now and use a copy",
-                      file=sys.stderr)
-            wait = "up to a minute" if running.accelerator == "tcg" else "a few seconds"
-            hello = f"image/boot: the first screen takes {wait}; {ends}\r\n" if at_terminal else ""
+        with Display("image/boot: ") as display, vm.Vm(machine) as running:
             port = socket_at(rpc, running) if rpc else contextlib.nullcontext()
-            with port, attached(running, end_key) if at_terminal else contextlib.nullcontext():
-                status, said = follow(running, job_given, timeout, hello)
+            with port, attached(running, display, end_key) if at_terminal else contextlib.nullcontext():
+                # Not on standard error, which rescue-client passes on to a user who cannot press the key.
+                if at_terminal:
+                    show(f"image/boot: {its_name} stops the VM\r\n".encode())
+                status, said = follow(running, display, job_given, timeout)
     except (vm.MachineError, OSError) as error:
         status, said = 1, str(error)
     except KeyboardInterrupt:

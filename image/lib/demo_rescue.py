@@ -86,11 +86,8 @@ def _brief_operator(files: Files, agent: str | None, story: Story) -> None:
 
 
 def _follow_wizard(guest: Guest) -> None:
-    is_in_firmware = True
     while guest.read(1.0) is not None:
-        if is_in_firmware and serial_console.FIRMWARE_ENDS.search(guest.console):
-            serial_console.show(b"The rescue image is booting, which can take a minute. Ctrl-] stops the VM.\r\n")
-            is_in_firmware = False
+        pass
     if guest.has_failed():
         raise Failure("the VM stopped with an error")
 
@@ -102,6 +99,7 @@ def run_wizard(files: Files, agent: str | None, story: Story) -> None:
     if os.environ.get("TERM") == "dumb":
         disaster.write(files.path("ui"), "line")
         credentials["etcd-rescue.ui"] = files.path("ui")
-    with _make_guest(files, agent, credentials) as guest:
-        with contextlib.suppress(KeyboardInterrupt), serial_console.attached(guest, serial_console.ESCAPE_KEY):
+    story.line(f"Booting {serial_console.BOOT_TIME}.")
+    with serial_console.Display("") as display, _make_guest(files, agent, credentials) as guest:
+        with contextlib.suppress(KeyboardInterrupt), serial_console.attached(guest, display, serial_console.ESCAPE_KEY):
             _follow_wizard(guest)

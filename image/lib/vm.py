@@ -45,6 +45,7 @@ UNFINISHED_ESCAPE = re.compile(rb"\x1b[^A-Za-z\x07]{0,40}$")
 # The last line of a kernel that has given up: nothing comes after it. Emulated on a busy machine, some do in their first second.
 PANIC = re.compile(rb"---\[ end Kernel panic - not syncing: (.*?) \]---")
 MOST_PANICS = 3
+RESTARTING = "Restarting the VM."
 # VGA text mode: a character and an attribute byte for each cell.
 TEXT_SCREEN, SCREEN_COLUMNS, SCREEN_ROWS = 0xB8000, 80, 25
 
@@ -222,7 +223,7 @@ class Vm:
         self._panics += 1
         if self._panics == MOST_PANICS:
             raise MachineError(f"the VM's kernel panicked {MOST_PANICS} times: {reason}")
-        clean = self._hear(f"\r\nThe VM's kernel panicked ({reason}). Restarting the VM.\r\n".encode())
+        clean = self._hear(f"\r\nThe VM's kernel panicked ({reason}). {RESTARTING}\r\n".encode())
         self._begin = len(self.console)
         self.command("set-action", reboot="reset")  # -no-reboot would end the machine instead
         self.command("system_reset")

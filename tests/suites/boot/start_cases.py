@@ -4,15 +4,18 @@ import io
 import os
 import pty
 import re
+import shlex
 import subprocess
 import time
 from functools import partial
 
 from etcdlab import check
+from etcdlab.tier import REPOSITORY
 
 import boot
 import disaster
 import image_cases
+import serial_console
 import vm
 from cases import BOOT_PATIENCE, OFF_PATIENCE, copy_disk
 from wizard_cases import FIRST_SCREEN
@@ -29,6 +32,15 @@ exec {qemu} "$@"
 """
 COMPLAINTS = {"internal error": "echo 'KVM internal error. Suberror: 1' >&2", "silence": "true",
               "no SMM": "echo 'System Management Mode not supported by this hypervisor.' >&2; exit 1"}
+# In place of QEMU: a guest that is silent at each stage until a line is typed.
+SLOW_GUEST = r"""#!/bin/sh
+read -r _
+printf '\033[2J\033[01;01HBdsDxe: loading Boot0001\r\nBdsDxe: star'; read -r _
+printf 'ting Boot0001\r\n\033[!p\033]104\007'; read -r _
+printf 'find      ok\r\nunlock '; read -r _
+printf '   ok\r\n\r─\033[6n'; sleep 1
+printf 'first screen'
+"""
 
 
 def bare_initrd(directory, init=BARE_INIT):
@@ -117,9 +129,34 @@ def a_panic_starts_the_machine_again(bench):
     check(all(f"heard word{number}" in shown for number in range(vm.MOST_PANICS)), f"keys are lost:\n{shown}")
     shown, status = at_a_terminal(bench.machine(), (b"Scan again", b"\x03"), (b"Return to the wizard", b"\x1d"))
     check(status == 130, f"the wizard, and Ctrl-]: exit {status}:\n{shown}")
-    # The firmware clears the screen, and then nothing comes for a while.
-    check(re.search(r"BdsDxe: starting .*\n.*the first screen takes .*; Ctrl-\] stops the VM", shown), f"a wait without a word:\n{shown}")
+    check("Ctrl-] stops the VM" in shown and "BdsDxe" not in shown, f"the key is missing, or the firmware is shown:\n{shown}")
     return f"{vm.MOST_PANICS} panics, and the wizard's menu"
+
+
+def a_slow_boot_reports_progress(bench):
+    """Only between whole lines, and never on the wizard's screen. The client passes it on, but not the key that stops the VM."""
+    disaster.write(bench.path("bin/qemu-system-x86_64"), SLOW_GUEST, 0o755)
+    os.environ.update({"PATH": bench.path("bin") + ":" + os.environ["PATH"], vm.ACCELERATOR: "tcg"})
+    report = "image/boot: still waiting for the VM"
+    check(serial_console.PROGRESS_SECONDS < 15, "image/boot may be silent for 15 seconds")
+    serial_console.PROGRESS_SECONDS = 0.1
+    # The first answer waits for the raw mode, which discards earlier input.
+    shown, status = at_a_terminal(bench.machine(), (b"Ctrl-] stops the VM", b""), *[(report.encode(), b"\n")] * 4)
+    check(status == 0 and shown.count(report) >= 4, f"exit {status}:\n{shown!r}")
+    check("BdsDxe" not in shown and "\x1b[2J" not in shown, f"the firmware's output is shown:\n{shown!r}")
+    check("unlock    ok\r\n" in shown and "─\x1b[6nfirst screen" in shown, f"a report is in the guest's output:\n{shown!r}")
+
+    # The case ends before image/boot has removed its files.
+    subprocess.run(["mount", "-t", "tmpfs", "shm", "/dev/shm"], check=True)
+    address = "exec:" + shlex.quote(os.path.join(REPOSITORY, "image/boot"))
+    command = [os.path.join(REPOSITORY, "image/rescue-client"), address, "watch", "--timeout", str(BOOT_PATIENCE)]
+    said = ""
+    with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as client:
+        while report not in said and (line := client.stderr.readline()):
+            said += line
+        client.terminate()
+    check(report in said and "Ctrl-" not in said, "the client printed:\n" + said)
+    return "four silences, and one behind the client"
 
 
 def scripts_say_what_is_wrong(bench):
@@ -147,5 +184,6 @@ CASES = {
     "bios-iso": partial(an_export_reaches_the_first_screen, name="etcd-rescue.iso", bios=True),
     "uefi-iso": partial(an_export_reaches_the_first_screen, name="etcd-rescue.iso", bios=False),
     "kvm-that-fails": kvm_that_fails_leads_to_emulation,
+    "slow-boot-reports-progress": a_slow_boot_reports_progress,
     "scripts-say-what-is-wrong": scripts_say_what_is_wrong,
 }
