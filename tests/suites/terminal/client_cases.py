@@ -194,7 +194,45 @@ def never_waits_in_silence(bench):
     return "nine ends, each with its reason"
 
 
+def quotes_only_messages(_bench):
+    """Each console prints a message, and then something that is not worth quoting. It prints its parts separately."""
+    message = b"Loading Linux"
+    line = message + b"\r\n"
+    consoles = {
+        "reset": [line, b"\x1b[!p\x1b]104\x07\x1b[?7h"],
+        "strings": [b"\x1b]0;title\x1b\\\x1bP+q6E616D65\x1b\\\x1b7\x1b[>0c\x1b[2 q", line, b"\x1bc\x1b=\x1b)0"],
+        "firmware": [b"\x1b[2J\x1b[01;01H\x1b[=3h", line],
+        "split": [b"\x1b", b"[0;", b"1m\x1b]1", b"04\x07", line, b"\x1b[38;5"],
+        "unfinished-string": [line, b"\x1b]3008;start=1"],
+        "cut-off-beginning": [b"\x1b]0;" + b"x" * 3000 + b"\x07\r\n", line],
+        "size-query": [line, "\r─".encode()],
+        "wizard": [line, b"\x1b[24;1H\x1b[0;1m\x1b(B Esc Stop  F1 Help  F2 Log"],
+        "redrawn-legend": [line, b"\x1b[24;3Hnter Continue  Space Mark"],
+        "plain-legends": [line, b"Enter Close  Esc Back\r\n(/b Back, /h Help)\r\n"],
+        "escape-keys": [line, b"image/boot: Ctrl-] stops the VM\r\nEscape character is ^]\r\nPress Ctrl + ] to leave\r\n"],
+    }
+
+    def start(name, ending):
+        script = f"import os, sys, time\nfor part in {consoles[name]}: os.write(1, part); time.sleep(0.05)\n{ending}"
+        return subprocess.Popen([*CLIENT, "exec:" + shlex.join([sys.executable, "-ISc", script]), "watch"], stderr=subprocess.PIPE)
+
+    waiting = {name: start(name, "sys.stdin.read()") for name in consoles}
+    failing = {name: start(name, "sys.exit(1)") for name in consoles}
+    try:
+        for name in consoles:
+            quote = next((text for text in waiting[name].stderr if b"last line is: " in text), b"")
+            check(quote.endswith(b"last line is: " + message + b"\n"), f"{name}: the reminder is {quote}")
+            last_words = [text for text in failing[name].stderr if not text.startswith(b"rescue-client: ")]
+            check(last_words == [message + b"\n"], f"{name}: the console's last words are {last_words}")
+    finally:
+        for child in (*waiting.values(), *failing.values()):
+            child.terminate()
+            child.communicate()
+    return f"{len(consoles)} consoles, each while it waits and after it has failed"
+
+
 ALL = {
+    "client-quotes-only-messages": quotes_only_messages,
     "client-never-waits-in-silence": never_waits_in_silence,
     "client-survives-dropped-connections": survives_dropped_connections,
     "client-refuses-what-is-unsafe": refuses_what_is_unsafe,
