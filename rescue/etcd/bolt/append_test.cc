@@ -5,6 +5,7 @@
 #include "rescue/etcd/bolt/check.h"
 #include "rescue/etcd/bolt/commit_testing.h"
 #include "rescue/etcd/bolt/file_testing.h"
+#include "rescue/etcd/bolt/file_writer.h"
 
 namespace rescue::bolt {
 namespace {
@@ -138,6 +139,20 @@ TEST_CASE("Pages are written once, in large pieces") {
   // 50 000 * (16 + 13 + 200) bytes are 11.5 MB; a page holds 17 of them.
   CHECK(outcome.written < 12'500'000);
   CHECK(outcome.writes < 20);
+}
+
+TEST_CASE("AppendedKeysTakeAsLittleSpaceAsInANewFile") {
+  constexpr std::uint64_t kCount = 2'000;
+  for (const std::size_t value_size : {300U, 1'400U, 2'150U, 4'200U}) {
+    CAPTURE(value_size);
+    FileWriter counter(4096);
+    REQUIRE(counter.BeginBucket("key", 0));
+    for (std::uint64_t i = 0; i < kCount; ++i) REQUIRE(counter.Count(KeyOf(i).size(), value_size));
+    const std::uint64_t new_size = counter.Finish().value();
+    const Appended outcome = AppendTo(FileWith(1, value_size), 1, kCount - 1, value_size);
+    CHECK(outcome.written <= new_size + new_size / 100);
+    CheckHolds(outcome.bytes, 1, value_size, kCount - 1, value_size);
+  }
 }
 
 TEST_CASE("Appending nothing writes nothing") {
