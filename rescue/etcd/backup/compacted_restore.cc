@@ -23,11 +23,9 @@ Status AddDeltas(const Source& source, const ReadableFile& base, etcd::LiveRecor
   FollowOptions follow;
   follow.last = source.options.to_revision.value_or(follow.last);
   follow.apply = [&](const Event& event) -> Status {
-    const auto key = etcd::EncodeRevision({event.main, event.sub});
-    const std::size_t key_size = event.tombstone ? etcd::kTombstoneSize : etcd::kRevisionSize;
-    EncodeKeyRecord(event, value);
-    ASSIGN_OR_RETURN(const auto record,
-                     etcd::DecodeKeyRecord(ByteView(key).first(key_size), AsBytes(value)));
+    const Bytes key = etcd::EncodeRecordKey(RecordOf(event));
+    etcd::EncodeRecordValue(RecordOf(event), value);
+    ASSIGN_OR_RETURN(const auto record, etcd::DecodeKeyRecord(key, AsBytes(value)));
     return finder.Add(record);
   };
   StoreObject reading;

@@ -25,7 +25,7 @@ struct OpenSnapshot {
 constexpr std::size_t kCompared = 64;
 struct KnownWrite {
   etcd::Revision revision;
-  bool tombstone = false;
+  Bytes key;
   std::string record;
 };
 
@@ -38,8 +38,8 @@ Result<std::deque<KnownWrite>> LastWrites(const FileView& files, const StoreObje
     if (writes.size() == kCompared) writes.pop_front();
     auto& write = writes.emplace_back();
     write.revision = {event.main, event.sub};
-    write.tombstone = event.tombstone;
-    EncodeKeyRecord(event, write.record);
+    write.key = etcd::EncodeRecordKey(RecordOf(event));
+    etcd::EncodeRecordValue(RecordOf(event), write.record);
     return {};
   }));
   return writes;
@@ -140,10 +140,7 @@ class Snapshots {
       ASSIGN_OR_RETURN(const auto records,
                        snapshot->database->FindBucket(AsBytes(etcd::kKeyBucket)));
       for (auto write = writes.rbegin(); records && write != writes.rend(); ++write) {
-        const auto key = etcd::EncodeRevision(write->revision);
-        ASSIGN_OR_RETURN(const auto held,
-                         records->Get(ByteView(key).first(write->tombstone ? etcd::kTombstoneSize
-                                                                           : etcd::kRevisionSize)));
+        ASSIGN_OR_RETURN(const auto held, records->Get(write->key));
         if (held) return MatchOfWrite(*write, IsSameWrite(*held, AsBytes(write->record)));
         // What was compacted may be gone.
         if (write->revision.main > snapshot->bounds.compacted)

@@ -156,7 +156,7 @@ class Follower {
   // Without the lease, as for IsSameWrite.
   std::uint64_t HashOfWrite(Event event) {
     event.lease = 0;
-    EncodeKeyRecord(event, record_);
+    etcd::EncodeRecordValue(RecordOf(event), record_);
     return HashOf(record_);
   }
 
@@ -174,11 +174,8 @@ class Follower {
   // A record that is older than the last compaction may be gone.
   Status CompareWithBase(const Event& event) {
     if (!records_ || followed_.repeated > kMostCompared) return {};
-    const auto key = etcd::EncodeRevision({event.main, event.sub});
-    ASSIGN_OR_RETURN(const auto present,
-                     records_->Get(ByteView(key).first(event.tombstone ? etcd::kTombstoneSize
-                                                                       : etcd::kRevisionSize)));
-    EncodeKeyRecord(event, record_);
+    ASSIGN_OR_RETURN(const auto present, records_->Get(etcd::EncodeRecordKey(RecordOf(event))));
+    etcd::EncodeRecordValue(RecordOf(event), record_);
     if (present ? IsSameWrite(*present, AsBytes(record_)) : event.main <= bounds_.compacted) {
       return {};
     }

@@ -1,19 +1,18 @@
 #include "rescue/etcd/backup/keyspace_writer.h"
 
-#include "rescue/common/base/proto.h"
-
 namespace rescue::backup {
 
-void EncodeKeyRecord(const Event& event, std::string& into) {
-  into.clear();
-  ProtoWriter writer(into);
-  writer.add_bytes(1, event.key.data(), event.key.size());
-  if (event.tombstone) return;
-  if (event.create_revision != 0) writer.add_uint64(2, event.create_revision);
-  if (event.main != 0) writer.add_uint64(3, event.main);
-  if (event.version != 0) writer.add_uint64(4, event.version);
-  if (!event.value.empty()) writer.add_bytes(5, event.value.data(), event.value.size());
-  if (event.lease != 0) writer.add_uint64(6, event.lease);
+etcd::KeyRecord RecordOf(const Event& event) {
+  etcd::KeyRecord record;
+  record.revision = {event.main, event.sub};
+  record.tombstone = event.tombstone;
+  record.key = AsBytes(event.key);
+  record.value = AsBytes(event.value);
+  record.create_revision = event.create_revision;
+  record.mod_revision = event.tombstone ? 0 : event.main;
+  record.version = event.version;
+  record.lease = event.lease;
+  return record;
 }
 
 Result<KeyspaceWriter> KeyspaceWriter::Open(FileSystem& files, std::string path) {
@@ -48,11 +47,9 @@ Status KeyspaceWriter::Apply(const Event& event) {
             event.main, event.sub, reached_.main, reached_.sub),
         "use another backup");
   }
-  const auto encoded = etcd::EncodeRevision(revision);
-  const ByteView key =
-      ByteView(encoded).first(event.tombstone ? etcd::kTombstoneSize : etcd::kRevisionSize);
-  EncodeKeyRecord(event, record_);
-  RETURN_IF_ERROR(appender_.Append(key, AsBytes(record_)));
+  const etcd::KeyRecord record = RecordOf(event);
+  etcd::EncodeRecordValue(record, record_);
+  RETURN_IF_ERROR(appender_.Append(etcd::EncodeRecordKey(record), AsBytes(record_)));
   reached_ = revision;
   return {};
 }

@@ -44,8 +44,7 @@ class KeyspaceWriter {
   std::string record_;
 };
 
-// The value of an event's record: mvccpb.KeyValue, of a tombstone with nothing but the key
-// (server/storage/mvcc/kvstore_txn.go, put and delete).
-void EncodeKeyRecord(const Event& event, std::string& into);
+// Returns the record that etcd writes for an event, without its raw bytes.
+etcd::KeyRecord RecordOf(const Event& event);
 
 }  // namespace rescue::backup

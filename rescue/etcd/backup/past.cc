@@ -3,6 +3,7 @@
 #include "rescue/etcd/compare/key_index_builder.h"
 #include "rescue/etcd/compare/key_match.h"
 #include "rescue/etcd/mvcc/pinned_commit.h"
+#include "rescue/etcd/mvcc/stable_read.h"
 
 namespace rescue::backup {
 namespace {
@@ -93,14 +94,12 @@ Result<etcd::KeyMatch> MatchSnapshots(const bolt::Database& one, const bolt::Dat
 
 bool IsSeenToFork(const FileView& data, std::string_view path, const bolt::Database& snapshot) {
   constexpr int kMaxAttempts = 20;
-  for (int attempt = 0; attempt < kMaxAttempts; ++attempt) {
-    const auto commit = etcd::TryToPinCommit(data, path);
-    if (!commit || !commit->file) continue;
-    const auto own = bolt::Database::Open(*commit->file);
-    const auto match = own ? MatchSnapshots(*own, snapshot) : Fail(own.error());
-    return match && match->different;
-  }
-  return false;
+  Result<etcd::PinnedCommit> commit;
+  const auto pin = [&] { return (commit = etcd::TryToPinCommit(data, path)) && commit->file; };
+  if (!etcd::RetryRead(pin, kMaxAttempts)) return false;
+  const auto own = bolt::Database::Open(*commit->file);
+  const auto match = own ? MatchSnapshots(*own, snapshot) : Fail(own.error());
+  return match && match->different;
 }
 
 }  // namespace rescue::backup

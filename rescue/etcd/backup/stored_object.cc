@@ -2,8 +2,6 @@
 
 #include <zlib.h>
 
-#include <charconv>
-
 namespace rescue::backup {
 namespace {
 
@@ -27,11 +25,8 @@ Compression TakeCompression(std::string_view& name) {
 
 // Decimal digits only, not above Go's int64.
 std::optional<std::uint64_t> ParseNumber(std::string_view digits) {
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(digits.begin(), digits.end(), number);
-  constexpr auto kMax = static_cast<std::uint64_t>(std::numeric_limits<std::int64_t>::max());
-  if (error != std::errc() || end != digits.end() || number > kMax) return std::nullopt;
-  return number;
+  const auto number = ParseInteger(digits);
+  return number && std::in_range<std::int64_t>(*number) ? number : std::nullopt;
 }
 
 // The piece before the next '-', which is taken off with it.

@@ -89,7 +89,7 @@ bool IsSeenToDiffer(const Copy& copy, const Copy& other) {
 
 // Whether the member that holds `copy` has been a running member of the other copy's cluster.
 bool HasRunIn(const Copy& copy, const Copy& other) {
-  return std::ranges::find_first_of(copy.peer_urls, other.partner_urls) != copy.peer_urls.end();
+  return HaveCommonUrl(copy.peer_urls, other.partner_urls);
 }
 
 // Whether `apply --from` has put `own` in the place of the other copy's cluster. etcdutl repeats a

@@ -4,6 +4,7 @@
 #include "rescue/etcd/compare/key_index_builder.h"
 #include "rescue/etcd/compare/log_match.h"
 #include "rescue/etcd/mvcc/online_sweep.h"
+#include "rescue/etcd/mvcc/stable_read.h"
 #include "rescue/etcd/mvcc/wal_interpreter.h"
 #include "rescue/etcd/reconstruct/key_history.h"
 
@@ -167,8 +168,7 @@ Status MemberKeyReader::ReplayTail() {
 
 // A request about users counts even if etcd has rejected it, so that no loss is overlooked.
 void MemberKeyReader::FollowLeasesAndUsers(const KeyRequest& request) {
-  if (request.kind == RequestKind::kLeaseGrant)
-    builder_.AddLease({request.lease, request.lease_ttl});
+  if (GrantsLease(request)) builder_.AddLease({request.lease, request.lease_ttl});
   if (request.enables_users) {
     auth_.is_enabled = true;
   } else if (ChangesUsers(request.auth_field)) {
@@ -281,10 +281,11 @@ KeysAndHash ReadKeysAndHash(const FileView& data, const Findings& findings,
   if (!recovered) return {};
   const FileView& files = findings.amends.empty() ? data : **recovered;
   KeysAndHash read;
-  for (int attempt = 0; findings.backend && !read.keys && attempt < kAttemptsForDatabase;
-       ++attempt) {
+  const auto read_database = [&] {
     read = MemberKeyReader(files, findings, reading).ReadDatabaseAndTail();
-  }
+    return read.keys != nullptr;
+  };
+  if (findings.backend) RetryRead(read_database, kAttemptsForDatabase);
   const bool lacks_records =
       read.keys ? read.keys->is_corrupt && findings.amends.empty() : !findings.backend;
   if (!lacks_records) return read;

@@ -4,6 +4,7 @@
 #include "rescue/etcd/mvcc/online_check.h"
 #include "rescue/etcd/mvcc/pinned_commit.h"
 #include "rescue/etcd/mvcc/raft_request.h"
+#include "rescue/etcd/mvcc/stable_read.h"
 
 namespace rescue::etcd {
 namespace {
@@ -61,12 +62,14 @@ Status CheckPagesTwice(const FileView& data, const Findings& quick, OnlineVerdic
 
 Result<OnlineVerdict> CheckBesideEtcd(const FileView& data, const Findings& findings) {
   OnlineVerdict verdict;
-  for (int attempt = 0; findings.log && attempt < kMaxOnlineComparisons; ++attempt) {
-    // Only a copy outlasts a compaction, but a busy etcd may leave no time for one.
-    const std::uint64_t copy_limit = attempt % 2 == 0 ? 0 : kMaxCopiedDatabase;
-    verdict = CompareOneCommit(data, findings, copy_limit).value_or(OnlineVerdict());
-    if (!verdict.confirmed_values.empty()) break;
-  }
+  // Only a copy outlasts a compaction, but a busy etcd may leave no time for one.
+  const auto compare = [&, copies = true]() mutable {
+    copies = !copies;
+    verdict =
+        CompareOneCommit(data, findings, copies ? kMaxCopiedDatabase : 0).value_or(OnlineVerdict());
+    return !verdict.confirmed_values.empty();
+  };
+  if (findings.log) RetryRead(compare, kMaxOnlineComparisons);
   RETURN_IF_ERROR(CheckPagesTwice(data, findings, verdict));
   if (verdict.damage.empty()) verdict.damage = findings.recovery.cause;
   return verdict;

@@ -71,17 +71,31 @@ Bytes EncodeRecordKey(const KeyRecord& record) {
   return ToBytes(ByteView(key).first(record.tombstone ? kTombstoneSize : kRevisionSize));
 }
 
-Bytes EncodeRecordValue(const KeyRecord& record) {
-  if (record.key.empty()) return {};
-  std::string encoded;
-  ProtoWriter writer(encoded);
+// Protobuf leaves out a field that is zero or empty.
+void EncodeRecordValue(const KeyRecord& record, std::string& into) {
+  into.clear();
+  if (record.key.empty()) return;
+  ProtoWriter writer(into);
   writer.add_bytes(1, ProtoView(record.key));
-  if (record.tombstone) return EncodedBytes(encoded);
-  writer.add_uint64(2, record.create_revision);
-  writer.add_uint64(3, record.mod_revision);
-  writer.add_uint64(4, record.version);
+  if (record.tombstone) return;
+  if (record.create_revision != 0) writer.add_uint64(2, record.create_revision);
+  if (record.mod_revision != 0) writer.add_uint64(3, record.mod_revision);
+  if (record.version != 0) writer.add_uint64(4, record.version);
   if (!record.value.empty()) writer.add_bytes(5, ProtoView(record.value));
   if (record.lease != 0) writer.add_uint64(6, record.lease);
+}
+
+Bytes EncodeRecordValue(const KeyRecord& record) {
+  std::string encoded;
+  EncodeRecordValue(record, encoded);
+  return EncodedBytes(encoded);
+}
+
+Bytes EncodeLease(std::uint64_t id, std::uint64_t ttl) {
+  std::string encoded;
+  ProtoWriter writer(encoded);
+  writer.add_uint64(1, id);
+  writer.add_uint64(2, ttl);
   return EncodedBytes(encoded);
 }
 

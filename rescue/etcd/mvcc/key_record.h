@@ -64,6 +64,10 @@ bool IsSoundRecord(ByteView key, ByteView value);
 // These encode the fields as etcd does, and ignore the raw bytes.
 Bytes EncodeRecordKey(const KeyRecord& record);
 Bytes EncodeRecordValue(const KeyRecord& record);
+// Like the previous one, but reuses the memory of `into`.
+void EncodeRecordValue(const KeyRecord& record, std::string& into);
+// Returns the value of a record in bucket "lease" (leasepb.Lease).
+Bytes EncodeLease(std::uint64_t id, std::uint64_t ttl);
 
 // In the order of revisions, until the visitor returns false. The views end with the call. A
 // missing bucket has no records. Errors: those of bolt, and "bad-key-record" with the revision.

@@ -57,6 +57,14 @@ struct KeyRequest : AnyRequest {
   ByteView auth_message;
 };
 
+// Returns true for a grant whose TTL etcd accepts. It logs a longer one and then rejects it, and
+// raises a short or negative one to its minimum (lease/lessor.go, Grant).
+inline bool GrantsLease(const KeyRequest& request) {
+  constexpr std::int64_t kMaxTtl = 9'000'000'000;
+  return request.kind == RequestKind::kLeaseGrant &&
+         static_cast<std::int64_t>(request.lease_ttl) <= kMaxTtl;
+}
+
 // Is asked for a transaction's puts of a plain value, but for the first of each branch: that one
 // decides as much about the request as 10,000 do. What does not matter is left out.
 using PutMatters = std::function<bool(std::string_view key)>;

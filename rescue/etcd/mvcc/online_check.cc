@@ -8,24 +8,19 @@
 namespace rescue::etcd {
 namespace {
 
-constexpr int kMostChecks = 5;   // of all pages
-constexpr int kMostLooks = 100;  // at one place
+constexpr int kMostChecks = 5;  // of all pages
 
-// Only the way to one key, and its record.
-Result<bool> IsDamaged(const FileView& data, std::string_view path, ByteView from) {
-  std::optional<bool> damaged;
-  for (int i = 0; i < kMostLooks && !damaged; ++i) {
-    ASSIGN_OR_RETURN(damaged, LookAtOnce(data, path, [&](auto&, const auto& database) {
-                       const auto keys = database.FindBucket(AsBytes(kKeyBucket));
-                       bool is_readable = true;
-                       const auto read = [&](ByteView key, ByteView value, bool) {
-                         is_readable = IsReadable(key, value);
-                         return false;
-                       };
-                       return !keys || !*keys || !(*keys)->ForEach(read, from) || !is_readable;
-                     }));
-  }
-  return damaged.value_or(false);
+// Reads only the pages that lead to one key, and its record.
+Result<bool> IsReachable(const FileView& data, std::string_view path, ByteView from) {
+  return ReadOneCommit<bool>(data, path, [&](const auto&, const auto& database) {
+    const auto keys = database.FindBucket(AsBytes(kKeyBucket));
+    bool is_readable = true;
+    const auto read = [&](ByteView key, ByteView value, bool) {
+      is_readable = IsReadable(key, value);
+      return false;
+    };
+    return keys && *keys && (*keys)->ForEach(read, from) && is_readable;
+  });
 }
 
 }  // namespace
@@ -62,8 +57,8 @@ Result<std::string> FindDamage(const FileView& data, std::string_view path,
       return doubts.empty() ? "the database is not a valid bbolt file" : doubts.front().second;
     if (doubts.empty()) return std::string();
     for (const auto& [from, reason] : doubts) {
-      ASSIGN_OR_RETURN(const bool is_damaged, IsDamaged(data, path, from));
-      if (is_damaged) return reason;
+      ASSIGN_OR_RETURN(const bool is_reachable, IsReachable(data, path, from));
+      if (!is_reachable) return reason;
     }
   }
   return std::string();

@@ -91,34 +91,26 @@ Status SweepBesideEtcd(const FileView& data, std::string_view path, const Outlin
   Activity activity("reading the keys", whole->size());
   ReadBuffer room(64 * kKiB);
   SweepPart part;
-  for (std::size_t limit = kBytesInPart;;) {
-    const auto read = [&](const ReadableFile& file, const bolt::Database& /*unbuffered*/) {
-      return !ReadSweepPart(ReadsAhead(file, room.bytes()), from, revisions.last, limit, request,
-                            part);
-    };
-    ASSIGN_OR_RETURN(const auto is_corrupt, LookAtOnce(data, path, read));
-    if (!is_corrupt.has_value()) {
-      limit = limit / 2 + 1;
-      continue;
-    }
-    if (*is_corrupt) return CannotListKeys(path);
+  // Each attempt halves the part, and each success doubles it again.
+  std::size_t limit = 2 * kBytesInPart;
+  const auto read = [&](const ReadableFile& file, const bolt::Database& /*unbuffered*/) {
+    limit = limit / 2 + 1;
+    return ReadSweepPart(ReadsAhead(file, room.bytes()), from, revisions.last, limit, request,
+                         part);
+  };
+  while (true) {
+    ASSIGN_OR_RETURN(const bool is_intact, ReadOneCommit<bool>(data, path, read));
+    if (!is_intact) return CannotListKeys(path);
     if (!request.deliver(part.extract) || part.last_key.empty()) return {};
     activity.Advance(limit);
-    limit = std::min(2 * limit, kBytesInPart);
+    limit = 2 * std::min(2 * limit, kBytesInPart);
     from = KeyAfter(part.last_key);
   }
 }
 
 Result<RevisionBounds> ReadBoundsBeside(const FileView& data, std::string_view path) {
-  Result<RevisionBounds> bounds;
-  std::optional<bool> damaged;
-  while (!damaged) {
-    ASSIGN_OR_RETURN(damaged, LookAtOnce(data, path, [&](const auto&, const auto& database) {
-                       bounds = ReadRevisionBounds(database);
-                       return !bounds;
-                     }));
-  }
-  return bounds;
+  return ReadOneCommit<RevisionBounds>(
+      data, path, [](const auto&, const auto& database) { return ReadRevisionBounds(database); });
 }
 
 }  // namespace rescue::etcd

@@ -120,16 +120,11 @@ class PinnedDatabase final : public ReadableFile {
   }
 
   Result<bool> HasOnlyAppended() const {
-    constexpr int kMaxAttempts = 1000;  // each reads a few pages
-    const auto has_compacted = [&](const ReadableFile&, const bolt::Database& database) {
+    if (!state_.compacted) return false;
+    return ReadOneCommit<bool>(data_, path_, [&](const auto&, const bolt::Database& database) {
       const auto bounds = ReadRevisionBounds(database);
-      return !bounds || bounds->compacted != state_.compacted;
-    };
-    for (int attempt = 0; state_.compacted && attempt < kMaxAttempts; ++attempt) {
-      ASSIGN_OR_RETURN(const auto answer, LookAtOnce(data_, path_, has_compacted));
-      if (answer) return !*answer;
-    }
-    return false;
+      return bounds && bounds->compacted == state_.compacted;
+    });
   }
 
   const FileView& data_;

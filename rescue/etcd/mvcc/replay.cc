@@ -34,9 +34,6 @@ std::optional<bool> KeySpace::IsAlive(std::uint64_t lease) const {
 
 namespace {
 
-// etcd logs a grant with a longer TTL and then rejects it (lease/lessor.go, MaxLeaseTTL).
-constexpr std::int64_t kMaxLeaseTtl = 9'000'000'000;
-
 Effect Rejection() { return {.records = {}, .is_rejected = true}; }
 
 // Returns whether the effect of an admitted request depends on the keys or leases before it.
@@ -294,14 +291,13 @@ std::vector<Effect> KeySpace::Possible(const KeyRequest& request, std::uint64_t 
 
 void KeySpace::Grant(const KeyRequest& request) {
   const Fact is_admitted = admission_.Admits(request);
-  const bool is_too_long = static_cast<std::int64_t>(request.lease_ttl) > kMaxLeaseTtl;
   // A rejected grant leaves an existing lease with this ID as it is.
-  if (is_too_long || is_admitted.is_no() || IsAlive(request.lease) == true) return;
+  if (is_admitted.is_no() || IsAlive(request.lease) == true) return;
   leases_[request.lease] = is_admitted.is_yes() ? std::optional(true) : std::nullopt;
 }
 
 void KeySpace::Take(const KeyRequest& request, const Effect& effect) {
-  if (request.kind == RequestKind::kLeaseGrant) Grant(request);
+  if (GrantsLease(request)) Grant(request);
   if (request.kind == RequestKind::kLeaseRevoke) {
     const Fact is_admitted = admission_.Admits(request);
     if (is_admitted.is_yes() || effect.writes()) {

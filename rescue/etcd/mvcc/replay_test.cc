@@ -318,6 +318,15 @@ TEST_CASE("AGrantWithTooLongATtlIsRejected") {
   CHECK(is_granted(8, static_cast<std::uint64_t>(-1)));
 }
 
+TEST_CASE("EveryReaderOfAGrantTakesItsTtlAsSigned") {
+  KeyRequest grant;
+  grant.kind = RequestKind::kLeaseGrant;
+  grant.lease_ttl = static_cast<std::uint64_t>(-1);
+  CHECK(GrantsLease(grant));
+  grant.lease_ttl = 9'000'000'001;
+  CHECK_FALSE(GrantsLease(grant));
+}
+
 TEST_CASE("TheDatabaseDecidesAboutRequestsAroundACorruptAlarm") {
   const Text corrupt = Field(10, Field(1, 1) + Field(2, 7) + Field(3, 2));
   const Text cleared = Field(10, Field(1, 2) + Field(2, 7) + Field(3, 2));

@@ -28,11 +28,6 @@ Result<std::vector<WalRequest>> ReadWalWindow(const FileView& data, const raftlo
 // change of alarms, users or roles.
 bool ChangesRules(const WalRequest& request);
 
-// Returns true for a grant whose TTL etcd accepts (lease/lessor.go, MaxLeaseTTL).
-inline bool GrantsLease(const KeyRequest& request) {
-  return request.kind == RequestKind::kLeaseGrant && request.lease_ttl <= 9'000'000'000;
-}
-
 // Returns true for a put that only an alarm or a missing permission can reject.
 inline bool IsUnconditionalPut(const KeyRequest& request) {
   const Operation& put = request.operation;

@@ -1,8 +1,6 @@
 #include "rescue/etcd/plan/replayed_keys.h"
 
-#include "rescue/common/base/proto.h"
 #include "rescue/etcd/mvcc/wal_interpreter.h"
-#include "rescue/etcd/mvcc/wal_window.h"
 #include "rescue/etcd/plan/plan_steps.h"
 #include "rescue/etcd/plan/rebuild_wal.h"
 
@@ -78,10 +76,7 @@ class ReplayedState {
     bolt::TransactionRequest request;
     request.buckets.push_back({std::string(kKeyBucket), false, std::move(records_)});
     for (const auto& [id, ttl] : lease_ttls_) {
-      std::string lease;  // leasepb.Lease
-      ProtoWriter(lease).add_uint64(1, id);
-      ProtoWriter(lease).add_uint64(2, ttl);
-      SetKey(request, "lease", BytesOf(ub64(id)), AsBytes(lease));
+      SetKey(request, "lease", BytesOf(ub64(id)), EncodeLease(id, ttl));
     }
     if (!cluster_version_.empty()) {
       SetKey(request, "cluster", AsBytes("clusterVersion"), AsBytes(cluster_version_));

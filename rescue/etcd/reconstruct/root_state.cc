@@ -1,6 +1,5 @@
 #include "rescue/etcd/reconstruct/root_state.h"
 
-#include "rescue/common/base/proto.h"
 #include "rescue/etcd/mvcc/record_check.h"
 
 namespace rescue::etcd {
@@ -60,15 +59,6 @@ std::uint64_t RevisionIn(const BucketRecords& records, const std::string& key) {
 }
 
 Bytes EncodeNumber(std::uint64_t number) { return ToBytes(BytesOf(ub64(number))); }
-
-// leasepb.Lease{ID = 1, TTL = 2}.
-Bytes EncodeLease(std::uint64_t id, std::uint64_t seconds) {
-  std::string encoded;
-  ProtoWriter writer(encoded);
-  writer.add_uint64(1, id);
-  writer.add_uint64(2, seconds);
-  return EncodedBytes(encoded);
-}
 
 class RootRecovery {
  public:
@@ -197,7 +187,7 @@ class RootRecovery {
     // Undo what the root page has beyond the target, newest first.
     for (const WalRequest& it : target_.window) {
       if (it.entry.index <= target_.consistent_index || it.entry.index > stored) continue;
-      if (it.request.kind == RequestKind::kLeaseGrant) remove(it.request.lease);
+      if (GrantsLease(it.request)) remove(it.request.lease);
       if (it.request.kind == RequestKind::kLeaseRevoke) add(it.request.lease, kAssumedLeaseSeconds);
     }
     // Then redo what led up to the target, which also corrects a stale page of leases.

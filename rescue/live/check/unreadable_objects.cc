@@ -4,6 +4,7 @@
 
 #include "rescue/etcd/kubernetes/key.h"
 #include "rescue/etcd/mvcc/online_sweep.h"
+#include "rescue/etcd/mvcc/stable_read.h"
 
 namespace rescue::check {
 namespace {
@@ -25,18 +26,21 @@ std::string_view ResourceDirectory(std::string_view key) {
 
 Status ObjectScan::Read(const FileView& data, std::string_view path, const VisitOutline& visit) {
   constexpr int kMaxSweeps = 3;
-  for (int sweep = 1;; ++sweep) {
-    const auto before = etcd::ReadBoundsBeside(data, path);
-    RETURN_IF_ERROR(Sweep(data, path, sweep == 1 ? visit : [](const etcd::KeyOutline&) {}));
-    if (sweep == kMaxSweeps || FindUnreadable().empty()) return {};
-    // A compaction may have removed a deletion whose put had been read already.
-    const auto after = etcd::ReadBoundsBeside(data, path);
-    if (!before || !after || (!before->compaction_pending && before->compacted == after->compacted))
-      return {};
+  Status swept;
+  const auto sweep = [&, visitor = VisitOutline(visit)]() mutable {
     suspects_.clear();
     resources_.clear();
     objects_ = undecodable_ = 0;
-  }
+    const auto before = etcd::ReadBoundsBeside(data, path);
+    swept = Sweep(data, path, std::exchange(visitor, [](const etcd::KeyOutline&) {}));
+    if (!swept || FindUnreadable().empty()) return true;
+    // A compaction may have removed a deletion whose put had been read already.
+    const auto after = etcd::ReadBoundsBeside(data, path);
+    return !before || !after ||
+           (!before->compaction_pending && before->compacted == after->compacted);
+  };
+  etcd::RetryRead(sweep, kMaxSweeps);
+  return swept;
 }
 
 Status ObjectScan::Sweep(const FileView& data, std::string_view path, const VisitOutline& visit) {

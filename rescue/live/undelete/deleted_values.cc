@@ -19,37 +19,21 @@ bool HasAll(const KeyCopies& copies) {
 }
 
 // Returns nullopt for a database that cannot be read.
-std::optional<etcd::Backend> ReadBackendBeside(const FileView& data) {
-  Result<etcd::Backend> backend;
-  while (true) {
-    const auto stable = etcd::LookAtOnce(data, etcd::kBackendPath, [&](const auto& file, auto&) {
-      backend = etcd::ReadBackend(file, etcd::kBackendPath);
-      return !backend;
-    });
-    if (!stable) return std::nullopt;
-    if (*stable) return backend ? std::optional(*std::move(backend)) : std::nullopt;
-  }
+Result<std::optional<etcd::Backend>> ReadBackendBeside(const FileView& data) {
+  const auto read = [](const ReadableFile& file, const bolt::Database&) {
+    auto backend = etcd::ReadBackend(file, etcd::kBackendPath);
+    return backend ? std::optional(*std::move(backend)) : std::nullopt;
+  };
+  return etcd::ReadOneCommit<std::optional<etcd::Backend>>(data, etcd::kBackendPath, read);
 }
-
-class BorrowedFile final : public ReadableFile {
- public:
-  explicit BorrowedFile(const ReadableFile& file) : file_(file) {}
-  std::uint64_t size() const override { return file_.size(); }
-  void WillRead(const ByteRange& range) const override { file_.WillRead(range); }
-  Result<std::size_t> ReadAt(std::uint64_t offset, std::span<std::byte> into) const override {
-    return file_.ReadAt(offset, into);
-  }
-
- private:
-  const ReadableFile& file_;
-};
 
 class SnapshotView final : public FileView {
  public:
   explicit SnapshotView(const ReadableFile& snapshot) : snapshot_(snapshot) {}
   Result<std::unique_ptr<ReadableFile>> Open(std::string_view path) const override {
     if (path != etcd::kBackendPath) return FailErrno("open", path, ENOENT);
-    return std::make_unique<BorrowedFile>(snapshot_);
+    const std::shared_ptr<const ReadableFile> borrowed(&snapshot_, [](const auto*) {});
+    return std::make_unique<FilePrefix>(borrowed, snapshot_.size());
   }
   Result<FileStatus> Stat(std::string_view path) const override {
     if (path != etcd::kBackendPath) return FailErrno("stat", path, ENOENT);
@@ -71,21 +55,24 @@ std::unique_ptr<FileView> ViewOfSnapshot(const ReadableFile& snapshot) {
 
 Result<std::unique_ptr<LostValues>> LostValues::Find(const DataSource& source,
                                                      const WalFilter& filter) {
-  for (int tries = 1;; ++tries) {
-    std::unique_ptr<LostValues> found(new LostValues(source, filter));
-    const Status read = found->ReadWal();
-    if (read) return found;
-    const bool was_changed = IsNotFound(read.error()) || read.error().code == "log-changed";
-    if (!was_changed || tries == kMostTries) return Fail(read.error());
-  }
+  std::unique_ptr<LostValues> found;
+  Status status;
+  const auto read = [&] {
+    found.reset(new LostValues(source, filter));
+    status = found->ReadWal();
+    return status || (!IsNotFound(status.error()) && status.error().code != "log-changed");
+  };
+  etcd::RetryRead(read, kMostTries);
+  RETURN_IF_ERROR(status);
+  return found;
 }
 
 Status LostValues::ReadWal() {
   // What was written until now is in the WAL, or was removed with its oldest segment.
   ASSIGN_OR_RETURN(bounds_, etcd::ReadBoundsBeside(source_.data, etcd::kBackendPath));
   if (!source_.has_wal) return {};
-  const std::uint64_t applied = ReadAppliedIndex(source_.data, etcd::kBackendPath);
-  const auto backend = ReadBackendBeside(source_.data);
+  ASSIGN_OR_RETURN(const std::uint64_t applied, ReadAppliedIndex(source_.data, etcd::kBackendPath));
+  ASSIGN_OR_RETURN(const auto backend, ReadBackendBeside(source_.data));
   ASSIGN_OR_RETURN(log_, raftlog::ReadLog(source_.data, "member/wal"));
   // A WAL that etcd appends to during the read also appears to have records after its end.
   is_wal_corrupt_ = log_.end.kind == raftlog::LogEndKind::kDamaged && log_.last_index() < applied;

@@ -15,16 +15,12 @@ constexpr int kMaxReads = 5;
 // Returns as much of an inspection as the key reader needs: one commit, and the entries after it.
 Result<etcd::Findings> ReadCommitAndTail(const FileView& data, std::string_view path,
                                          bool has_wal) {
-  Result<etcd::Backend> backend;
-  for (std::optional<bool> stable; !path.empty() && !stable.has_value();) {
-    ASSIGN_OR_RETURN(stable, etcd::LookAtOnce(data, path, [&](const auto& file, const auto&) {
-                       backend = etcd::ReadBackend(file, path);
-                       return !backend;
-                     }));
-  }
   etcd::Findings findings;
   findings.backend_path = path;
-  ASSIGN_OR_RETURN(findings.backend, std::move(backend));
+  const auto read = [&](const auto& file, const auto&) { return etcd::ReadBackend(file, path); };
+  ASSIGN_OR_RETURN(findings.backend, path.empty()
+                                         ? etcd::Backend()
+                                         : etcd::ReadOneCommit<etcd::Backend>(data, path, read));
   ASSIGN_OR_RETURN(findings.log,
                    has_wal ? raftlog::ReadLog(data, etcd::kLogDirectory) : raftlog::Log());
   std::erase_if(findings.log->entries, [&](const raftlog::EntryRef& it) {
@@ -37,14 +33,17 @@ Result<etcd::Findings> ReadCommitAndTail(const FileView& data, std::string_view 
 
 Result<KeyStates> KeyStates::Read(const FileView& data, std::string_view database, bool has_wal) {
   // A running etcd may compact records that have not been read yet, or purge its WAL after a Raft snapshot.
-  for (int reads = 0; reads < kMaxReads; ++reads) {
-    KeyStates states(data, database);
-    const auto is_read =
-        ReadAll(data, [&](const FileView& files) { return states.ReadFiles(files, has_wal); });
-    if (is_read.value_or(false)) return states;
-    if (!is_read && (!IsNotFound(is_read.error()) || reads + 1 == kMaxReads))
-      return Fail(is_read.error());
-  }
+  std::optional<KeyStates> states;
+  Result<bool> is_read;
+  const auto read = [&] {
+    states.emplace(KeyStates(data, database));
+    is_read =
+        ReadAll(data, [&](const FileView& files) { return states->ReadFiles(files, has_wal); });
+    return is_read ? *is_read : !IsNotFound(is_read.error());
+  };
+  etcd::RetryRead(read, kMaxReads);
+  if (!is_read) return Fail(is_read.error());
+  if (*is_read) return *std::move(states);
   return Fail(ErrorKind::kRefused, "etcd-writes",
               "cannot list the keys while etcd is compacting them",
               "run this command again in a minute");

@@ -78,19 +78,14 @@ void KeyCopy::Offer(std::uint64_t revision, ByteView newer, std::uint64_t lease)
   had_lease = lease != 0;
 }
 
-std::uint64_t ReadAppliedIndex(const FileView& data, std::string_view path) {
-  std::uint64_t index = 0;
-  const auto read = [&](const ReadableFile&, const bolt::Database& database) {
-    const auto meta = database.FindBucket(AsBytes("meta"));
-    const auto value = meta && *meta ? (*meta)->Get(AsBytes("consistent_index")) : std::nullopt;
-    const auto number = value && *value ? ByteReader(**value).Read<ub64>() : std::nullopt;
-    index = number ? static_cast<std::uint64_t>(*number) : 0;
-    return false;
-  };
-  while (true) {
-    const auto stable = etcd::LookAtOnce(data, path, read);
-    if (!stable || *stable) return index;
-  }
+Result<std::uint64_t> ReadAppliedIndex(const FileView& data, std::string_view path) {
+  return etcd::ReadOneCommit<std::uint64_t>(
+      data, path, [](const auto&, const bolt::Database& database) {
+        const auto meta = database.FindBucket(AsBytes("meta"));
+        const auto value = meta && *meta ? (*meta)->Get(AsBytes("consistent_index")) : std::nullopt;
+        const auto number = value && *value ? ByteReader(**value).Read<ub64>() : std::nullopt;
+        return number ? static_cast<std::uint64_t>(*number) : 0;
+      });
 }
 
 Status ForEachCopy(const ReadableFile& database, const WantsKey& wants,

@@ -56,6 +56,6 @@ Status FindVanished(const FileView& data, std::string_view path, const ReadableF
                     const WantsKey& wants, KeyCopies& copies);
 
 // Returns the Raft index of the last entry that was applied to a backend, or 0 if it is unreadable.
-std::uint64_t ReadAppliedIndex(const FileView& data, std::string_view path);
+Result<std::uint64_t> ReadAppliedIndex(const FileView& data, std::string_view path);
 
 }  // namespace rescue::undelete

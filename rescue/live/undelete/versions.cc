@@ -105,7 +105,7 @@ std::string VersionWithChecksum(std::uint64_t revision, std::uint64_t digest) {
 Result<std::unique_ptr<KeyVersions>> KeyVersions::Find(const DataSource& source,
                                                        const WantsKey& wants) {
   // The database is read before the WAL, so that it has nothing newer.
-  const std::uint64_t applied = ReadAppliedIndex(source.data, etcd::kBackendPath);
+  ASSIGN_OR_RETURN(const std::uint64_t applied, ReadAppliedIndex(source.data, etcd::kBackendPath));
   ASSIGN_OR_RETURN(const KeyCopies current,
                    ReadCurrentValues(source.data, etcd::kBackendPath, wants));
   ASSIGN_OR_RETURN(const auto database, source.data.Open(etcd::kBackendPath));

@@ -1,15 +1,11 @@
 #include "rescue/repair/datadir/changing_files.h"
 
-#include <thread>
-
 #include "rescue/advice/node/node_commands.h"
 #include "rescue/common/base/holders.h"
+#include "rescue/etcd/mvcc/stable_read.h"
 
 namespace rescue::datadir {
 namespace {
-
-constexpr std::chrono::seconds kToPause{10};  // between two of etcd's writes
-constexpr std::chrono::milliseconds kBetweenReads{10};
 
 // Returns the sizes and times of etcd's files. Returns nullopt if one of them was written within
 // the last tick of the file system's clock, because the next write might then not show.
@@ -33,15 +29,10 @@ std::optional<std::string> SizesAndTimes(const FileView& data) {
 }  // namespace
 
 bool ReadConsistently(const Target& target, const std::function<bool()>& read) {
-  // The time counts from the end of the first read, which may be long.
-  std::optional<std::chrono::steady_clock::time_point> deadline;
-  while (true) {
+  return etcd::RetryRead([&] {
     const auto before = SizesAndTimes(*target.data);
-    if (read() || (before && SizesAndTimes(*target.data) == before)) return true;
-    if (!deadline) deadline = std::chrono::steady_clock::now() + kToPause;
-    if (std::chrono::steady_clock::now() > *deadline) return false;
-    std::this_thread::sleep_for(kBetweenReads);
-  }
+    return read() || (before && SizesAndTimes(*target.data) == before);
+  });
 }
 
 std::unexpected<Error> WritesTooMuch(const Target& target, std::string_view writer) {

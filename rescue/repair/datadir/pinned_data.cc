@@ -1,32 +1,13 @@
 #include "rescue/repair/datadir/pinned_data.h"
 
-#include <thread>
-
 #include "rescue/common/base/mounted_file_system.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/mvcc/pinned_commit.h"
+#include "rescue/etcd/mvcc/stable_read.h"
 #include "rescue/repair/datadir/changing_files.h"
 
 namespace rescue::datadir {
 namespace {
-
-// The first bytes of a file that other readers may have open too.
-class FilePrefix final : public ReadableFile {
- public:
-  FilePrefix(std::shared_ptr<const ReadableFile> file, std::uint64_t size)
-      : file_(std::move(file)), size_(size) {}
-
-  std::uint64_t size() const override { return size_; }
-  void WillRead(const ByteRange& range) const override { file_->WillRead(range); }
-  Result<std::size_t> ReadAt(std::uint64_t offset, std::span<std::byte> into) const override {
-    const std::uint64_t left = size_ - std::min(offset, size_);
-    return file_->ReadAt(offset, into.first(std::min<std::uint64_t>(left, into.size())));
-  }
-
- private:
-  std::shared_ptr<const ReadableFile> file_;
-  std::uint64_t size_;
-};
 
 using OpenFiles = std::map<std::string, std::shared_ptr<const ReadableFile>, std::less<>>;
 
@@ -83,41 +64,39 @@ class PinnedFiles final : public RedirectedFileSystem {
 
 // Waits for a pause between two commits, and for the end of a compaction.
 Result<std::shared_ptr<const ReadableFile>> PinDatabase(const Target& target) {
-  constexpr std::chrono::seconds kPatience{10};
-  constexpr std::chrono::milliseconds kBetweenAttempts{10};
-  const auto deadline = std::chrono::steady_clock::now() + kPatience;
-  while (true) {
-    ASSIGN_OR_RETURN(auto pinned, etcd::TryToPinCommit(*target.data, etcd::kBackendPath));
-    const bool is_late = std::chrono::steady_clock::now() > deadline;
-    if (pinned.file && (!pinned.is_compacting || is_late)) return std::move(pinned.file);
-    if (is_late) return WritesTooMuch(target);
-    std::this_thread::sleep_for(kBetweenAttempts);
-  }
+  Result<etcd::PinnedCommit> pinned;
+  etcd::RetryRead([&] {
+    pinned = etcd::TryToPinCommit(*target.data, etcd::kBackendPath);
+    return !pinned || (pinned->file && !pinned->is_compacting);
+  });
+  if (!pinned) return Fail(pinned.error());
+  if (!pinned->file) return WritesTooMuch(target);
+  return std::move(pinned->file);
 }
 
 // Returns the end of the last complete record. A record that etcd is writing looks corrupt, but only
 // once. If the WAL really is corrupt, this returns nullopt, so that the corruption is not hidden.
 std::optional<raftlog::LogEnd> FindCleanWalEnd(const FileView& data, std::uint64_t applied) {
   constexpr int kMaxWalReads = 20;
-  std::optional<raftlog::LogEnd> earlier;
-  for (int attempt = 0; attempt < kMaxWalReads; ++attempt) {
+  std::optional<raftlog::LogEnd> end;
+  const auto read = [&] {
     const auto log = raftlog::ReadLog(data, etcd::kLogDirectory);
-    if (!log) break;
+    if (!log) return true;
     // A Raft snapshot that etcd has taken since the pinned commit would make that look outdated.
     for (const raftlog::SnapshotMark& mark : log->marks) {
       if (mark.index <= applied || !log->CanReplayAfter(applied)) continue;
-      raftlog::LogEnd before_mark;
-      before_mark.path = log->segments[mark.segment].path;
-      before_mark.offset = mark.offset;
-      return before_mark;
+      end = raftlog::LogEnd();
+      end->path = log->segments[mark.segment].path;
+      end->offset = mark.offset;
+      return true;
     }
-    if (log->end.kind == raftlog::LogEndKind::kClean) return log->end;
-    if (earlier && earlier->path == log->end.path && earlier->offset == log->end.offset) {
-      return std::nullopt;
-    }
-    earlier = log->end;
-  }
-  return earlier;
+    const bool is_clean = log->end.kind == raftlog::LogEndKind::kClean;
+    const bool is_repeated = end && end->path == log->end.path && end->offset == log->end.offset;
+    end = !is_clean && is_repeated ? std::nullopt : std::optional(log->end);
+    return is_clean || is_repeated;
+  };
+  etcd::RetryRead(read, kMaxWalReads);
+  return end;
 }
 
 }  // namespace
