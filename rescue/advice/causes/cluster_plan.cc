@@ -30,12 +30,10 @@ const raftlog::Member* FindOnMachine(const Members& members,
                                      const std::vector<std::string>& addresses) {
   const raftlog::Member* found = nullptr;
   for (const raftlog::Member& member : members) {
-    const auto is_in_url = [&](const std::string& address) {
-      return std::ranges::any_of(member.peer_urls, [&](const std::string& url) {
-        return url.contains("//" + address + ":") || url.contains("[" + address + "]");
-      });
+    const auto is_there = [&](const std::string& url) {
+      return compat::Contains(addresses, CanonicalHost::Of(Url::Of(url).host).text);
     };
-    if (std::ranges::none_of(addresses, is_in_url)) continue;
+    if (std::ranges::none_of(member.peer_urls, is_there)) continue;
     if (found != nullptr && found->peer_urls != member.peer_urls) return nullptr;
     if (found == nullptr) found = &member;
   }

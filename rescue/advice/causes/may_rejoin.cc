@@ -28,12 +28,6 @@ Steps ThenRejoin(const RejoinFacts& facts, Steps steps) {
   return steps;
 }
 
-Step DiagnosisOf(const raftlog::Member& member) {
-  return {.command = RescueCommand("diagnose"),
-          .place = StepPlace::On(NameOf(member)),
-          .action = Action::kDiagnose};
-}
-
 bool ListedMemberVotes(const RejoinFacts& facts) {
   return facts.listed && !facts.listed->is_learner && !facts.is_raft_learner.is_yes();
 }
@@ -84,7 +78,7 @@ Status CheckDataOwner(const RejoinFacts& facts) {
     return RefuseWrongMember(
         fmt::format("this directory holds the data of {}, another member, and may be its only copy",
                     name),
-        {DiagnosisOf(owner->member)});
+        DiagnoseOn(owner->member));
   }
   const bool is_copy = !facts.is_named_by_options && !facts.site.advertised_peer_urls.empty() &&
                        !ListensOnAny(facts.site, owner->member.peer_urls).is_yes();
@@ -156,7 +150,7 @@ Status CheckQuorumWithoutMember(const RejoinFacts& facts) {
       continue;
     }
     if (!other.problem.empty()) problems += fmt::format("; {}: {}", name, other.problem);
-    if (!other.member.name.empty()) steps.push_back(DiagnosisOf(other.member));
+    if (!other.member.name.empty()) Append(steps, DiagnoseOn(other.member));
   }
   if (2 * live > voters) return {};
   return RefuseRejoin(
@@ -176,7 +170,7 @@ Steps GetPastCorruptLeader(const RejoinFacts& facts, const ClusterPeer& leader) 
   });
   const bool can_hand_over = successor != nullptr && facts.has_etcdctl &&
                              facts.is_etcdctl_portable && facts.etcdctl_on == NameOf(leader.member);
-  if (!can_hand_over) return {DiagnosisOf(leader.member)};
+  if (!can_hand_over) return DiagnoseOn(leader.member);
   return HandOverSteps(facts, successor->member);
 }
 
@@ -192,7 +186,7 @@ Status CheckClusterState(const RejoinFacts& facts) {
         "the cluster has a NOSPACE alarm, and a new member would copy the oversized database",
         "compact, defragment and disarm the alarm first; `etcd-rescue diagnose` on a running "
         "member prints the commands",
-        running != nullptr ? Steps{DiagnosisOf(running->member)} : Steps());
+        running != nullptr ? DiagnoseOn(running->member) : Steps());
   }
   if (leader != nullptr && leader->has_corrupt_alarm) {
     const std::string name = NameOf(leader->member);

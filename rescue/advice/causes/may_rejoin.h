@@ -22,10 +22,6 @@ struct ClusterPeer {
   bool responds = false;
 };
 
-inline bool HaveCommonUrl(const std::vector<std::string>& a, const std::vector<std::string>& b) {
-  return std::ranges::find_first_of(a, b) != a.end();
-}
-
 inline bool VotesInRaft(const ClusterPeer& other) {
   return !other.member.is_learner && !other.is_raft_learner.is_yes();
 }

@@ -1,7 +1,5 @@
 #include "rescue/advice/causes/names.h"
 
-#include "rescue/etcd/inspect/identity.h"
-
 namespace rescue::causes {
 
 std::string NameOf(const raftlog::Member& member) {
@@ -18,10 +16,10 @@ std::string NamesOf(const std::vector<raftlog::Member>& members, std::string_vie
 }
 
 std::string ClientUrlOf(const raftlog::Member& member) {
-  const bool is_one_machine = std::ranges::all_of(member.peer_urls, etcd::IsLoopback);
+  const bool is_one_machine = std::ranges::all_of(member.peer_urls, IsLoopback);
   for (const std::string& url : member.client_urls) {
-    const bool is_unspecified = url.contains("//0.0.0.0:") || url.contains("//[::]:");
-    if (url.starts_with("http") && !is_unspecified && (is_one_machine || !etcd::IsLoopback(url))) {
+    if (url.starts_with("http") && !ListensEverywhere(url) &&
+        (is_one_machine || !IsLoopback(url))) {
       return url;
     }
   }

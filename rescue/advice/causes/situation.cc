@@ -29,13 +29,6 @@ Fact Runs(const MemberState& state) {
   return state.reach == Reach::kDown ? Fact::No() : Fact::Unknown();
 }
 
-const raftlog::Member* FindByAddress(const Members& list, const raftlog::Member& member) {
-  const auto found = std::ranges::find_if(list, [&](const raftlog::Member& listed) {
-    return std::ranges::find_first_of(listed.peer_urls, member.peer_urls) != listed.peer_urls.end();
-  });
-  return found == list.end() ? nullptr : &*found;
-}
-
 std::size_t CountVoters(const Members& members) {
   return static_cast<std::size_t>(std::ranges::count(members, false, &raftlog::Member::is_learner));
 }

@@ -12,8 +12,6 @@ using Members = std::vector<raftlog::Member>;
 
 // Whether a member's etcd is running. A refused connection is the only proof that it is not.
 Fact Runs(const MemberState& state);
-// Returns the entry of `list` that has one of the member's peer URLs, or null.
-const raftlog::Member* FindByAddress(const Members& list, const raftlog::Member& member);
 std::size_t CountVoters(const Members& members);
 
 struct Situation : Observations {

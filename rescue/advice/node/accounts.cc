@@ -1,7 +1,6 @@
 #include "rescue/advice/node/accounts.h"
 
-#include <charconv>
-#include <ranges>
+#include "rescue/advice/node/flags.h"
 
 namespace rescue::node {
 namespace {
@@ -9,24 +8,14 @@ namespace {
 // Returns the fields of each line of a file in the format of /etc/passwd.
 std::vector<std::vector<std::string>> ReadColonTable(const NodeFiles& files,
                                                      std::string_view path) {
-  const std::string text = files.Text(path).value_or("");
   std::vector<std::vector<std::string>> rows;
-  for (const auto line : std::views::split(text, '\n')) {
-    std::vector<std::string>& fields = rows.emplace_back();
-    for (const auto field : std::views::split(line, ':')) {
-      fields.emplace_back(std::string_view(field));
-    }
+  for (const std::string& line : SplitAt(files.Text(path).value_or(""), '\n')) {
+    rows.push_back(SplitAt(line, ':'));
   }
   return rows;
 }
 
 }  // namespace
-
-std::optional<std::uint32_t> ParseId(std::string_view text) {
-  std::uint32_t id = 0;
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), id);
-  return error == std::errc() && end == text.end() ? std::optional(id) : std::nullopt;
-}
 
 std::vector<Account> ReadAccounts(const NodeFiles& files) {
   constexpr std::size_t kHomeField = 5;

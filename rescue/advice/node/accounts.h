@@ -23,6 +23,8 @@ std::optional<EtcdUser> ParseContainerUser(std::string_view text);
 std::optional<std::uint32_t> FindSubordinateId(const NodeFiles& files, std::string_view file,
                                                const EtcdUser& user);
 
-std::optional<std::uint32_t> ParseId(std::string_view text);
+inline std::optional<std::uint32_t> ParseId(std::string_view text) {
+  return ParseInteger<std::uint32_t>(text);
+}
 
 }  // namespace rescue::node

@@ -1,67 +1,23 @@
 #include "rescue/advice/node/address.h"
 
-#include <arpa/inet.h>
-
-#include "rescue/common/base/text_encoding.h"
-
 namespace rescue::node {
 namespace {
-
-// "https://[::]:2380" -> "[::]:2380"
-std::string_view HostAndPort(std::string_view url) {
-  const std::size_t scheme = url.find("://");
-  if (scheme != std::string_view::npos) url.remove_prefix(scheme + 3);
-  return url.substr(0, url.find('/'));
-}
-
-bool IsAnywhere(std::string_view url) {
-  const std::string host = HostOfUrl(url);
-  return host.empty() || host == "0.0.0.0" || host == "::" || host == "*";
-}
-
-std::string_view PortOfUrl(std::string_view url) {
-  const std::string_view place = HostAndPort(url);
-  const std::size_t colon = place.rfind(':');
-  return colon == std::string_view::npos || place.ends_with(']') ? "" : place.substr(colon + 1);
-}
-
-// A host in the one form in which it is compared.
-struct CanonicalHost {
-  std::string text;
-  bool is_address = false;
-
-  bool is_loopback() const {
-    return is_address ? text.starts_with("127.") || text == "::1" : text == "localhost";
-  }
-};
-
-CanonicalHost Canonicalize(const std::string& host) {
-  for (const int family : {AF_INET, AF_INET6}) {
-    in6_addr address{};
-    std::array<char, INET6_ADDRSTRLEN> text{};
-    if (::inet_pton(family, host.c_str(), &address) == 1 &&
-        ::inet_ntop(family, &address, text.data(), text.size()) != nullptr) {
-      return {text.data(), true};
-    }
-  }
-  return {LowerCase(host.ends_with('.') ? host.substr(0, host.size() - 1) : host)};
-}
 
 std::vector<CanonicalHost> AddressesOfHost(const CanonicalHost& host, const Resolver& resolve) {
   if (host.is_address) return {host};
   if (host.is_loopback()) return {{"127.0.0.1", true}, {"::1", true}};
   std::vector<CanonicalHost> addresses;
   if (resolve)
-    std::ranges::transform(resolve(host.text), std::back_inserter(addresses), Canonicalize);
+    std::ranges::transform(resolve(host.text), std::back_inserter(addresses), CanonicalHost::Of);
   return addresses;
 }
 
 }  // namespace
 
 Fact IsSameEndpoint(std::string_view a, std::string_view b, const Resolver& resolve) {
-  if (PortOfUrl(a) != PortOfUrl(b)) return Fact::No();
-  const CanonicalHost first = Canonicalize(HostOfUrl(a));
-  const CanonicalHost second = Canonicalize(HostOfUrl(b));
+  if (Url::Of(a).port != Url::Of(b).port) return Fact::No();
+  const CanonicalHost first = CanonicalHost::Of(Url::Of(a).host);
+  const CanonicalHost second = CanonicalHost::Of(Url::Of(b).host);
   if (first.text == second.text) return Fact::Yes();
   const auto of_first = AddressesOfHost(first, resolve);
   const auto of_second = AddressesOfHost(second, resolve);
@@ -88,30 +44,15 @@ void SpellAsListed(std::vector<std::string>& urls, const std::vector<std::string
   }
 }
 
-bool AreAllLoopback(const std::vector<std::string>& urls) {
-  return !urls.empty() && std::ranges::all_of(urls, [](const std::string& url) {
-    return Canonicalize(HostOfUrl(url)).is_loopback();
-  });
-}
-
-std::string HostOfUrl(std::string_view url) {
-  const std::string_view place = HostAndPort(url);
-  if (place.starts_with('[')) return std::string(place.substr(1, place.find(']') - 1));
-  const bool is_bare_ipv6 = std::ranges::count(place, ':') > 1;
-  return std::string(is_bare_ipv6 ? place : place.substr(0, place.find(':')));
-}
-
 std::string PeerPortOf(const Manifest& etcd) {
   const auto& urls = etcd.initial_advertise_peer_urls;
-  return urls.empty() ? "2380" : urls.front().substr(urls.front().rfind(':') + 1);
+  return urls.empty() ? "2380" : Url::Of(urls.front()).port;
 }
 
 void AdvertiseListenAddress(Manifest& etcd) {
   std::vector<std::string> urls = etcd.listen_peer_urls;
-  std::erase_if(urls, [](const std::string& url) {
-    const std::string host = HostOfUrl(url);
-    return IsAnywhere(url) || host == "127.0.0.1" || host == "::1" || host == "localhost";
-  });
+  std::erase_if(urls,
+                [](const std::string& url) { return ListensEverywhere(url) || IsLoopback(url); });
   if (!urls.empty()) etcd.initial_advertise_peer_urls = std::move(urls);
 }
 
@@ -126,8 +67,8 @@ Address CompareAddress(const Manifest& etcd, std::string_view name,
       if (IsSameEndpoint(url, listener, resolve).is_yes()) return Address::kSame;
     }
     // etcd verifies at its first start that this entry means the same as its advertised URL.
-    const bool is_configured =
-        compat::Contains(etcd.initial_cluster, fmt::format("{}={}", etcd.name, url));
+    const auto* const entry = FindByAddress(etcd.initial_cluster, {0, {}, {url}, {}});
+    const bool is_configured = entry != nullptr && entry->name == etcd.name;
     for (const std::string& advertised : now) {
       const Fact is_same = IsSameEndpoint(url, advertised, resolve);
       if (is_same.is_yes() || (is_same.is_unknown() && is_configured)) return Address::kSame;
@@ -137,7 +78,7 @@ Address CompareAddress(const Manifest& etcd, std::string_view name,
   // A restore without options leaves a loopback URL, at which no other machine can reach it.
   const bool is_out_of_reach =
       etcd.initial_cluster.size() > 1 && AreAllLoopback(peer_urls) && !AreAllLoopback(now);
-  if (!is_out_of_reach && std::ranges::any_of(etcd.listen_peer_urls, IsAnywhere)) {
+  if (!is_out_of_reach && std::ranges::any_of(etcd.listen_peer_urls, ListensEverywhere)) {
     return Address::kUnclear;
   }
   return is_unknown ? Address::kUnknown : Address::kMoved;

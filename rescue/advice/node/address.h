@@ -20,9 +20,6 @@ Fact IsSameEndpoint(std::string_view a, std::string_view b, const Resolver& reso
 void SpellAsListed(std::vector<std::string>& urls, const std::vector<std::string>& listed,
                    const Resolver& resolve);
 
-// Whether there are URLs, and each leads only to the machine on which it is used.
-bool AreAllLoopback(const std::vector<std::string>& urls);
-
 enum class Address {
   kSame,     // or what the member has still reaches it, or the manifest is another member's
   kMoved,    // etcd no longer listens where the member says
@@ -39,8 +36,5 @@ void AdvertiseListenAddress(Manifest& etcd);
 
 // Two etcds on one host have a port each, and a copy of a manifest has the same one.
 std::string PeerPortOf(const Manifest& etcd);
-
-// "https://[fd00::1]:2380" -> "fd00::1". It also takes a bare host.
-std::string HostOfUrl(std::string_view url);
 
 }  // namespace rescue::node

@@ -49,7 +49,7 @@ TEST_CASE("AMemberThatIsListedByNameHasNotMoved") {
   etcd.initial_advertise_peer_urls = etcd.listen_peer_urls = {"http://10.0.0.1:2380"};
   CHECK(CompareAddress(etcd, "m1", {"http://m1:2380"}, ResolveForTest) == Address::kSame);
   CHECK(CompareAddress(etcd, "m1", {"http://m1:2380"}) == Address::kUnknown);
-  etcd.initial_cluster = {"m1=http://m1:2380"};
+  etcd.initial_cluster = ParseInitialCluster({"m1=http://m1:2380"});
   CHECK(CompareAddress(etcd, "m1", {"http://m1:2380"}) == Address::kSame);
   etcd.initial_advertise_peer_urls = etcd.listen_peer_urls = {"http://10.0.0.9:2380"};
   CHECK(CompareAddress(etcd, "m1", {"http://m1:2380"}, ResolveForTest) == Address::kMoved);
@@ -62,7 +62,8 @@ TEST_CASE("OtherMembersCannotReachOneThatIsListedAtLocalhost") {
   etcd.initial_advertise_peer_urls = {"http://etcd-0.h:2380"};
   etcd.listen_peer_urls = {"http://0.0.0.0:2380"};
   CHECK(CompareAddress(etcd, "", {"http://localhost:2380"}) == Address::kUnclear);
-  etcd.initial_cluster = {"etcd-0=http://etcd-0.h:2380", "etcd-1=http://etcd-1.h:2380"};
+  etcd.initial_cluster =
+      ParseInitialCluster({"etcd-0=http://etcd-0.h:2380", "etcd-1=http://etcd-1.h:2380"});
   CHECK(CompareAddress(etcd, "", {"http://localhost:2380"}) == Address::kMoved);
 }
 

@@ -57,13 +57,6 @@ std::vector<Period> PeriodsOf(ByteView pem) {
   return periods;
 }
 
-// Returns the host of an https URL, or an empty string for any other URL.
-std::string TlsHostOf(std::string_view url) {
-  auto host = url.starts_with("https://") ? url.substr(url.find("//") + 2) : std::string_view();
-  if (host.starts_with('[')) return std::string(host.substr(1, host.find(']') - 1));
-  return std::string(host.substr(0, host.find_first_of(":/")));
-}
-
 // Like Go's TLS client, this uses only the subject alternative names.
 bool IsValidFor(X509* certificate, const std::string& host) {
   const int as_address = ::X509_check_ip_asc(certificate, host.c_str(), 0);
@@ -188,7 +181,7 @@ std::vector<AddressFault> CheckCertificateAddresses(const FileView& view, const 
     if (chain.empty()) continue;
     std::set<std::string> missing;
     for (const std::string& url : use.urls) {
-      const std::string host = TlsHostOf(url);
+      const std::string host = url.starts_with("https://") ? Url::Of(url).host : "";
       if (!host.empty() && !IsValidFor(chain.front().get(), host)) missing.insert(Printable(host));
     }
     if (missing.empty()) continue;

@@ -279,7 +279,7 @@ std::string FindSettingWithoutEtcd(const ProgramSettings& told, const NodeKind& 
 // Returns the hosts in a list of URLs or addresses.
 std::vector<std::string> HostsIn(std::string_view list) {
   std::vector<std::string> hosts;
-  for (const std::string& url : SplitList(list)) hosts.push_back(HostOfUrl(url));
+  for (const std::string& url : SplitList(list)) hosts.push_back(Url::Of(url).host);
   return hosts;
 }
 

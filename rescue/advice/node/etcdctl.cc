@@ -1,6 +1,5 @@
 #include "rescue/advice/node/etcdctl.h"
 
-#include "rescue/advice/node/address.h"
 #include "rescue/advice/node/node_commands.h"
 #include "rescue/common/base/text_encoding.h"
 
@@ -20,14 +19,10 @@ bool IsUsual(std::string_view url) {
 // The same etcd by way of loopback; empty when it listens on other addresses only.
 std::string LocalUrl(const std::vector<std::string>& urls) {
   for (const std::string& url : urls) {
-    const std::size_t scheme = url.find("://");
-    const std::size_t port = url.rfind(':');
-    if (scheme == std::string::npos || port <= scheme) continue;
-    const std::string host = url.substr(scheme + 3, port - scheme - 3);
-    if (host == "localhost" || host == "127.0.0.1" || host == "[::1]") return url;
-    if (host == "0.0.0.0" || host == "[::]") {
-      return fmt::format("{}://127.0.0.1{}", url.substr(0, scheme), url.substr(port));
-    }
+    const Url listener = Url::Of(url);
+    if (listener.port.empty()) continue;
+    if (IsLoopback(url)) return url;
+    if (ListensEverywhere(url)) return Url{listener.scheme, "127.0.0.1", listener.port}.Text();
   }
   return {};
 }
@@ -121,7 +116,7 @@ Etcdctl EtcdctlOf(const Node& node, std::string_view address) {
 }
 
 Etcdctl ResolveEtcdctl(const Node& node, std::string_view client_url) {
-  Etcdctl etcdctl = EtcdctlOf(node, HostOfUrl(client_url));
+  Etcdctl etcdctl = EtcdctlOf(node, Url::Of(client_url).host);
   const bool is_unknown = etcdctl.program.empty();
   if (!is_unknown && !etcdctl.uses_member_url) return etcdctl;
   if (is_unknown) {

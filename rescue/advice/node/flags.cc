@@ -116,11 +116,17 @@ std::string ExpandVariables(std::string_view text, const Variables& variables) {
   return expanded;
 }
 
-std::vector<std::string> SplitList(std::string_view text) {
+std::vector<std::string> SplitAt(std::string_view text, char separator) {
   std::vector<std::string> parts;
-  for (const auto part : std::views::split(text, ',')) {
-    if (!part.empty()) parts.emplace_back(std::string_view(part));
+  for (const auto part : std::views::split(text, separator)) {
+    parts.emplace_back(std::string_view(part));
   }
+  return parts;
+}
+
+std::vector<std::string> SplitList(std::string_view text) {
+  std::vector<std::string> parts = SplitAt(text, ',');
+  std::erase(parts, "");
   return parts;
 }
 

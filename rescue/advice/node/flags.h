@@ -22,6 +22,8 @@ std::string ExpandVariables(std::string_view text, const Variables& variables);
 
 // "a,b" -> {"a", "b"}, without empty parts.
 std::vector<std::string> SplitList(std::string_view text);
+// Unlike SplitList, this keeps empty parts.
+std::vector<std::string> SplitAt(std::string_view text, char separator);
 
 // The commands of a shell's text, or of a systemd unit's line, each as its words: quotes,
 // backslashes, comments, $NAME, ${NAME} and $@. What only a running shell knows stays as it is.

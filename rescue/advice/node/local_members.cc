@@ -11,27 +11,17 @@ namespace {
 
 // ---- grouping ----
 
-std::string PeerHostOf(std::string_view url) {
-  if (const std::size_t scheme = url.find("://"); scheme != std::string_view::npos) {
-    url.remove_prefix(scheme + 3);
-  }
-  return std::string(url.substr(0, url.rfind(':')));
-}
-
 std::string PeerHostOf(const LocalMember& member) {
-  return member.peer_urls.empty() ? "" : PeerHostOf(member.peer_urls.front());
+  return member.peer_urls.empty() ? "" : Url::Of(member.peer_urls.front()).host;
 }
 
 bool IsHostName(std::string_view host) {
-  return !host.starts_with('[') && host.find_first_not_of("0123456789.") != std::string_view::npos;
-}
-
-bool Intersect(const std::vector<std::string>& a, const std::vector<std::string>& b) {
-  return std::ranges::find_first_of(a, b) != a.end();
+  return !host.contains(':') && host.find_first_not_of("0123456789.") != std::string_view::npos;
 }
 
 bool ShareNoNetwork(const LocalMember& a, const LocalMember& b) {
-  return !a.networks.empty() && !b.networks.empty() && !Intersect(a.networks, b.networks);
+  return !a.networks.empty() && !b.networks.empty() &&
+         std::ranges::find_first_of(a.networks, b.networks) == a.networks.end();
 }
 
 // The name of a container resolves only in its own networks. Containers with published ports have
@@ -42,13 +32,13 @@ bool AreInSeparateNetworks(const LocalMember& a, const LocalMember& b) {
 
 bool IsListedWith(const LocalMember& a, const LocalMember& b) {
   if (!a.stateful_set.empty() || !b.stateful_set.empty()) return a.stateful_set == b.stateful_set;
-  return (Intersect(a.listed_urls, b.peer_urls) || Intersect(b.listed_urls, a.peer_urls)) &&
+  return (HaveCommonUrl(a.listed_urls, b.peer_urls) || HaveCommonUrl(b.listed_urls, a.peer_urls)) &&
          !AreInSeparateNetworks(a, b);
 }
 
 bool HasPeerUrl(const LocalCluster& cluster, const std::vector<std::string>& urls) {
   return std::ranges::any_of(
-      cluster, [&](const LocalMember& member) { return Intersect(member.peer_urls, urls); });
+      cluster, [&](const LocalMember& member) { return HaveCommonUrl(member.peer_urls, urls); });
 }
 
 bool BelongsTo(const LocalMember& member, const LocalCluster& cluster) {
@@ -148,7 +138,7 @@ std::string GuessProject(const std::string& directory) {
 
 struct DescribedMember {
   LocalMember member;
-  std::vector<std::string> initial_cluster;
+  std::vector<raftlog::Member> initial_cluster;
   ContainerFacts container;
 };
 
@@ -166,8 +156,8 @@ DescribedMember DescribeMember(const FileView& view, const Layout& layout, std::
   member.peer_urls = layout.etcd->initial_advertise_peer_urls;
   member.is_configured = !layout.manifest.empty() && !layout.pod;
   described.initial_cluster = layout.etcd->initial_cluster;
-  for (const std::string& entry : described.initial_cluster) {
-    member.listed_urls.push_back(entry.substr(entry.find('=') + 1));
+  for (const raftlog::Member& listed : described.initial_cluster) {
+    std::ranges::copy(listed.peer_urls, std::back_inserter(member.listed_urls));
   }
   described.container = ReadDockerFacts(view, layout.manifest);
   member.networks = layout.manifest.ends_with("/userdata/config.json")
@@ -208,12 +198,11 @@ void AddRemovedServices(const FileView& root, const DescribedMember& known,
                         const std::vector<DescribedMember>& all, LocalCluster& cluster) {
   const std::string& own = known.container.service;
   if (known.container.compose_up.empty() || own.empty() || own != PeerHostOf(known.member)) return;
-  for (const std::string& entry : known.initial_cluster) {
-    const std::size_t equals = entry.find('=');
-    const std::string url = entry.substr(equals + 1);
-    const std::string service = PeerHostOf(url);
-    const std::string name = entry.substr(0, equals);
-    if (equals == std::string::npos || !IsServiceName(service) || HasPeerUrl(cluster, {url}) ||
+  for (const raftlog::Member& listed : known.initial_cluster) {
+    const std::string& name = listed.name;
+    const std::string& url = listed.peer_urls.front();
+    const std::string service = Url::Of(url).host;
+    if (!IsServiceName(service) || HasPeerUrl(cluster, listed.peer_urls) ||
         compat::Contains(cluster, name, &LocalMember::name)) {
       continue;
     }
@@ -291,7 +280,7 @@ std::vector<std::string> FindNeighborVolumes(const FileView& root, const std::st
   for (const LocalCluster& cluster : clusters | std::views::drop(1)) {
     for (const LocalMember& other : cluster) {
       const bool is_namesake =
-          ShareNoNetwork(own, other) && Intersect(own.peer_urls, other.peer_urls);
+          ShareNoNetwork(own, other) && HaveCommonUrl(own.peer_urls, other.peer_urls);
       if (is_namesake || AreInSeparateNetworks(own, other)) std::erase(others, other.directory);
     }
   }

@@ -258,8 +258,10 @@ void TakeValues(Manifest& manifest, const Settings& settings) {
   manifest.wal_dir = value("wal-dir");
   manifest.initial_advertise_peer_urls = SplitList(value("initial-advertise-peer-urls"));
   if (const auto cluster = settings.find("initial-cluster"); cluster != settings.end()) {
-    manifest.initial_cluster = SplitList(cluster->second.value);
-    std::erase_if(manifest.initial_cluster, [](const auto& entry) { return entry.contains('$'); });
+    std::vector<std::string> entries = SplitList(cluster->second.value);
+    std::erase_if(entries, [](const auto& entry) { return entry.contains('$'); });
+    manifest.initial_cluster = ParseInitialCluster(entries);
+    std::erase_if(manifest.initial_cluster, [](const auto& member) { return member.name.empty(); });
   }
   manifest.listen_peer_urls = SplitList(value("listen-peer-urls"));
   manifest.listen_client_urls = SplitList(value("listen-client-urls"));
@@ -511,8 +513,21 @@ std::string UsualDirectory(const Manifest& etcd) {
   return fmt::format("{}.etcd", etcd.name.empty() ? "default" : etcd.name);
 }
 
+std::vector<raftlog::Member> ParseInitialCluster(const std::vector<std::string>& entries) {
+  std::vector<raftlog::Member> members;
+  std::map<std::string, std::size_t> positions;
+  for (const std::string& entry : entries) {
+    const std::size_t equals = entry.find('=');
+    const std::string name = equals == std::string::npos ? "" : entry.substr(0, equals);
+    const auto [position, is_new] = positions.try_emplace(name, members.size());
+    if (is_new) members.emplace_back().name = name;
+    members[position->second].peer_urls.push_back(entry.substr(equals + 1));
+  }
+  return members;
+}
+
 std::string UsualPeerUrl(const std::string& address) {
-  return fmt::format("https://{}:2380", address.contains(':') ? "[" + address + "]" : address);
+  return Url{"https", address, "2380"}.Text();
 }
 
 std::vector<std::string> ContainerOptions(const std::vector<std::string>& command,

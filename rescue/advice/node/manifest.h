@@ -6,6 +6,7 @@
 #include "rescue/advice/node/kinds.h"
 #include "rescue/common/base/base.h"
 #include "rescue/common/base/file.h"
+#include "rescue/etcd/raftlog/member.h"
 
 namespace rescue::node {
 
@@ -40,6 +41,10 @@ struct LineFault {
   bool operator==(const LineFault&) const = default;
 };
 
+// Parses the NAME=URL entries of --initial-cluster. A name may occur several times. Entries without
+// a name, which etcd rejects, go to a member without a name.
+std::vector<raftlog::Member> ParseInitialCluster(const std::vector<std::string>& entries);
+
 // Flags win over ETCD_* variables, the last occurrence of a flag over earlier ones, as in etcd
 // (server/etcdmain/config.go parse, pkg/flags SetFlagsFromEnv). Empty means: not given.
 struct Manifest {
@@ -51,7 +56,7 @@ struct Manifest {
   std::string version;    // "3.5.16" from a tag such as "3.5.16-0" or from the program; else empty
   std::string program;    // etcd's path in the command; empty in a pod
   std::vector<std::string> initial_advertise_peer_urls;
-  std::vector<std::string> initial_cluster;  // entries of the form NAME=PEER-URL
+  std::vector<raftlog::Member> initial_cluster;
   std::vector<std::string> listen_peer_urls;
   std::vector<std::string> listen_client_urls;
   std::vector<std::string> advertise_client_urls;

@@ -281,4 +281,15 @@ TEST_CASE("Variables that hold one another, and scripts that start themselves, c
   CHECK(command.front() == "sh");
 }
 
+TEST_CASE("InitialClusterHasOneMemberForEachName") {
+  const auto members =
+      ParseInitialCluster({"b=http://b:1", "a=http://a:1", "b=http://b:2", "http://c:1"});
+  CHECK(members == std::vector<raftlog::Member>{{0, "b", {"http://b:1", "http://b:2"}, {}},
+                                                {0, "a", {"http://a:1"}, {}},
+                                                {0, "", {"http://c:1"}, {}}});
+  const Manifest etcd =
+      Parsed(Pod("    command: [etcd, '--initial-cluster=a=http://a:1,a=http://a:2,junk']\n"));
+  CHECK(etcd.initial_cluster.size() == 1);
+}
+
 }  // namespace rescue::node

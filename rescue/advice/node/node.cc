@@ -1,6 +1,5 @@
 #include "rescue/advice/node/node.h"
 
-#include "rescue/advice/node/address.h"
 #include "rescue/advice/node/node_files.h"
 
 namespace rescue::node {
@@ -45,7 +44,7 @@ void TakeSetAddresses(Node& node, const std::vector<std::string>& urls) {
   std::set<std::string> sets;
   std::set<std::string> name_spaces;
   for (const std::string& url : urls) {
-    const auto address = ParseSetAddress(HostOfUrl(url));
+    const auto address = ParseSetAddress(Url::Of(url).host);
     if (!address) continue;
     sets.insert(address->set);
     if (!address->name_space.empty()) name_spaces.insert(address->name_space);

@@ -38,14 +38,6 @@ std::vector<std::string> DirectoriesIn(const FileView& view, const std::string& 
   return names;
 }
 
-std::vector<std::string> SplitAt(std::string_view text, char separator) {
-  std::vector<std::string> parts;
-  for (const auto part : std::views::split(text, separator)) {
-    parts.emplace_back(std::string_view(part));
-  }
-  return parts;
-}
-
 // Prefers the container that is called etcd to its sidecars, such as "etcd-metrics".
 std::string ChooseContainer(const std::vector<std::string>& names) {
   return std::ranges::min(names, {}, [](const std::string& name) {

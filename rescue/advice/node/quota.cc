@@ -1,7 +1,5 @@
 #include "rescue/advice/node/quota.h"
 
-#include <charconv>
-
 namespace rescue::node {
 namespace {
 
@@ -33,11 +31,10 @@ std::optional<std::uint64_t> QuotaOf(const Layout* layout) {
   if (text.empty()) {
     return layout->etcd->shell_command ? std::nullopt : std::optional(kDefaultQuota);
   }
-  std::int64_t bytes = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), bytes);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  if (bytes < 0) return std::numeric_limits<std::int64_t>::max();
-  return bytes == 0 ? kDefaultQuota : static_cast<std::uint64_t>(bytes);
+  const auto bytes = ParseInteger<std::int64_t>(text);
+  if (!bytes) return std::nullopt;
+  if (*bytes < 0) return std::numeric_limits<std::int64_t>::max();
+  return *bytes == 0 ? kDefaultQuota : static_cast<std::uint64_t>(*bytes);
 }
 
 std::uint64_t SuggestQuota(std::uint64_t database_bytes) {

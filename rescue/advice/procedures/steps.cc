@@ -4,7 +4,6 @@
 #include "rescue/advice/node/etcdctl.h"
 #include "rescue/common/base/step_guard.h"
 #include "rescue/common/base/step_list.h"
-#include "rescue/etcd/inspect/identity.h"
 
 namespace rescue::procedures {
 namespace {
@@ -99,12 +98,7 @@ std::string NewNameOf(const Member& member) {
 }
 
 std::string HostOf(const Member& member) {
-  if (member.peer_urls.empty()) return {};
-  std::string host = member.peer_urls.front();
-  if (const std::size_t scheme = host.find("://"); scheme != std::string::npos) {
-    host.erase(0, scheme + 3);
-  }
-  return std::string(host.substr(0, host.rfind(':')));
+  return member.peer_urls.empty() ? "" : Url::Of(member.peer_urls.front()).HostInBrackets();
 }
 
 std::string UrlsOf(const Member& member) {
@@ -281,9 +275,7 @@ Member AsItListens(Member member, const node::Manifest* etcd) {
 
 bool IsSame(const Member& former, const Member& now) {
   return (!former.name.empty() && former.name == now.name) ||
-         std::ranges::any_of(former.peer_urls, [&](const std::string& url) {
-           return compat::Contains(now.peer_urls, url);
-         });
+         HaveCommonUrl(former.peer_urls, now.peer_urls);
 }
 
 std::vector<Member> ToBringBack(std::vector<Member> removed, const std::vector<Member>& before) {

@@ -212,10 +212,8 @@ std::string FormatTime(std::int64_t seconds, const char* format) {
 std::string Hex16(std::uint64_t id) { return fmt::format("{:016x}", id); }
 
 std::optional<std::uint64_t> ParseHex16(std::string_view text) {
-  std::uint64_t id = 0;
-  std::from_chars(text.data(), text.data() + text.size(), id, 16);
-  if (Hex16(id) != text) return std::nullopt;
-  return id;
+  const auto id = ParseInteger(text, 16);
+  return id && Hex16(*id) == text ? id : std::nullopt;
 }
 
 namespace {

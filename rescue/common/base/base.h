@@ -9,6 +9,7 @@
 #include <array>
 #include <bit>
 #include <cerrno>
+#include <charconv>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -251,6 +252,14 @@ std::string FormatTime(std::int64_t seconds, const char* format = "%F %T UTC");
 std::string Hex16(std::uint64_t id);
 // Only what Hex16 writes.
 std::optional<std::uint64_t> ParseHex16(std::string_view text);
+
+// Returns nullopt unless the whole text is a number that fits into the type.
+template <typename Integer = std::uint64_t>
+std::optional<Integer> ParseInteger(std::string_view text, int base = 10) {
+  Integer number = 0;
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), number, base);
+  return error == std::errc() && end == text.end() ? std::optional(number) : std::nullopt;
+}
 
 // Integers as they lie on disk. ul* are little-endian (bbolt, write-ahead log), ub* are big-endian
 // (LUKS2, revisions in etcd's keys).

@@ -127,6 +127,24 @@ class ForwardingFile : public ReadableFile {
   const std::unique_ptr<ReadableFile> base_;
 };
 
+// The first bytes of a file that other readers may have open too.
+class FilePrefix final : public ReadableFile {
+ public:
+  FilePrefix(std::shared_ptr<const ReadableFile> file, std::uint64_t size)
+      : file_(std::move(file)), size_(size) {}
+
+  std::uint64_t size() const override { return size_; }
+  void WillRead(const ByteRange& range) const override { file_->WillRead(range); }
+  Result<std::size_t> ReadAt(std::uint64_t offset, std::span<std::byte> into) const override {
+    const std::uint64_t left = size_ - std::min(offset, size_);
+    return file_->ReadAt(offset, into.first(std::min<std::uint64_t>(left, into.size())));
+  }
+
+ private:
+  std::shared_ptr<const ReadableFile> file_;
+  std::uint64_t size_;
+};
+
 // Memory to read a large file into, piece by piece. A large Bytes begins 16 bytes into a page, and
 // some processors (AMD Zen 3) copy there from the page cache at a fifth of their speed: 1 GiB in
 // 0.5 s instead of 0.1.

@@ -1,8 +1,6 @@
 // The static binary's replacement for libmount's parser. mount_table_test.cc compares the two.
 #include <sys/sysmacros.h>
 
-#include <charconv>
-
 #include "rescue/common/base/mount_table.h"
 
 namespace rescue {
@@ -35,18 +33,11 @@ std::string DecodeOctal(std::string_view field) {
   return decoded.substr(0, decoded.find('\0'));
 }
 
-template <typename Number>
-std::optional<Number> MountNumber(std::string_view field) {
-  Number number = 0;
-  const auto [end, error] = std::from_chars(field.begin(), field.end(), number);
-  return error == std::errc() && end == field.end() ? std::optional(number) : std::nullopt;
-}
-
 // "SOURCE TARGET TYPE [OPTIONS [DUMP [PASS]]]", fstab(5).
 std::optional<MountEntry> FstabEntry(const MountFields& fields) {
   if (fields.size() < 3) return std::nullopt;
   for (std::size_t i = 4; i < std::min<std::size_t>(fields.size(), 6); ++i) {
-    if (!MountNumber<std::int64_t>(fields[i])) return std::nullopt;
+    if (!ParseInteger<std::int64_t>(fields[i])) return std::nullopt;
   }
   return MountEntry{.source = DecodeOctal(fields[0]),
                     .target = DecodeOctal(fields[1]),
@@ -63,8 +54,8 @@ std::optional<MountEntry> MountInfoEntry(const MountFields& fields) {
   const std::string_view device = fields[2];
   const std::size_t colon = device.find(':');
   if (colon == std::string_view::npos) return std::nullopt;
-  const auto high = MountNumber<unsigned>(device.substr(0, colon));
-  const auto low = MountNumber<unsigned>(device.substr(colon + 1));
+  const auto high = ParseInteger<unsigned>(device.substr(0, colon));
+  const auto low = ParseInteger<unsigned>(device.substr(colon + 1));
   if (!high || !low) return std::nullopt;
   const auto separator = std::ranges::find(fields.begin() + 6, fields.end(), "-");
   const bool has_source = fields.end() - separator > 3;
@@ -77,7 +68,7 @@ std::optional<MountEntry> MountInfoEntry(const MountFields& fields) {
 
 // "FILENAME TYPE SIZE USED PRIORITY". The header has no number in the third field.
 std::optional<MountEntry> SwapsEntry(const MountFields& fields) {
-  if (fields.size() < 5 || !MountNumber<std::uint64_t>(fields[2])) return std::nullopt;
+  if (fields.size() < 5 || !ParseInteger<std::uint64_t>(fields[2])) return std::nullopt;
   return MountEntry{.source = DecodeOctal(fields[0])};
 }
 

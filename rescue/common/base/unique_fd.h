@@ -36,5 +36,10 @@ bool WriteTo(int fd, ByteView bytes);
 // A whole file of the running system, for small ones; nothing when there is none. Errors: those of
 // FailErrno, also when it has more than `limit` bytes.
 Result<std::optional<Bytes>> ReadSmallFile(const std::string& path, std::size_t limit);
+// Returns "" for a file that is missing or cannot be read, such as that of a process that has ended.
+inline std::string ReadTextOrEmpty(const std::string& path) {
+  const auto bytes = ReadSmallFile(path, 16 * kMiB);
+  return bytes && *bytes ? std::string(AsText(**bytes)) : std::string();
+}
 
 }  // namespace rescue

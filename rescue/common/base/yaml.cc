@@ -2,8 +2,6 @@
 
 #include <yaml-cpp/yaml.h>
 
-#include <charconv>
-
 #include "rescue/common/base/json.h"
 #include "rescue/common/base/text_encoding.h"
 
@@ -20,10 +18,8 @@ json ScalarOf(const YAML::Node& node) {
   const bool is_quoted = node.Tag() == "!";
   if (is_quoted) return text;
   if (text == "true" || text == "false") return text == "true";
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  const bool is_number = error == std::errc() && end == text.data() + text.size();
-  if (is_number && fmt::format("{}", number) == text) return number;
+  const auto number = ParseInteger(text);
+  if (number && fmt::format("{}", *number) == text) return *number;
   return text;
 }
 

@@ -1,7 +1,5 @@
 #include "rescue/etcd/inspect/identity.h"
 
-#include <charconv>
-
 #include "rescue/common/base/checksum.h"
 #include "rescue/etcd/inspect/membership.h"
 
@@ -155,27 +153,11 @@ std::uint64_t FirstEightBytes(ByteView bytes) {
   return reader.Read<ub64>()->Get();
 }
 
-struct UrlParts {
-  std::string_view scheme;
-  std::string_view authority;  // host:port, or what stands for it
-};
-
-std::optional<UrlParts> Split(std::string_view url) {
-  const auto colon = url.find("://");
-  if (colon == std::string_view::npos) return std::nullopt;
-  return UrlParts{url.substr(0, colon), url.substr(colon + 3)};
-}
-
-bool IsPort(std::string_view text) {
-  unsigned port = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), port);
-  return error == std::errc() && end == text.data() + text.size() && port <= 65535;
-}
-
 // Host and port as Go's net.SplitHostPort divides them; empty when it would refuse.
 std::string_view HostOf(std::string_view authority) {
   const auto colon = authority.rfind(':');
-  if (colon == std::string_view::npos || !IsPort(authority.substr(colon + 1))) return {};
+  if (colon == std::string_view::npos || !ParseInteger<std::uint16_t>(authority.substr(colon + 1)))
+    return {};
   std::string_view host = authority.substr(0, colon);
   const bool bracketed = host.size() > 2 && host.front() == '[' && host.back() == ']';
   if (bracketed) return host.substr(1, host.size() - 2);
@@ -188,18 +170,18 @@ Status CheckPeerUrl(std::string_view url) {
                 fmt::format("invalid peer URL {}: {}", Printable(url, 200), reason),
                 "use the format of --initial-advertise-peer-urls, such as https://10.0.0.5:2380");
   };
-  const auto parts = Split(url);
-  if (!parts) return refuse("it has no scheme");
-  const bool is_unix = parts->scheme == "unix" || parts->scheme == "unixs";
-  if (!is_unix && parts->scheme != "http" && parts->scheme != "https") {
+  if (!url.contains("://")) return refuse("it has no scheme");
+  const std::string scheme = Url::Of(url).scheme;
+  const std::string_view authority = url.substr(scheme.size() + 3);
+  if (scheme != "http" && scheme != "https" && scheme != "unix" && scheme != "unixs") {
     return refuse("the scheme must be http or https");
   }
   const auto plain = [](char c) { return c > ' ' && c < 127 && c != '"' && c != '\\' && c != ','; };
   if (!std::all_of(url.begin(), url.end(), plain)) return refuse("it contains invalid characters");
-  if (parts->authority.find_first_of("/?#@") != std::string_view::npos) {
+  if (authority.find_first_of("/?#@") != std::string_view::npos) {
     return refuse("only a scheme, host and port are allowed");
   }
-  const std::string_view host = HostOf(parts->authority);
+  const std::string_view host = HostOf(authority);
   if (host.empty()) return refuse("the address must have the form host:port");
   // Pasted from a message of ours, or from a manual.
   constexpr std::string_view kStandIns[] = {"ADDRESS", "HERE", "HOST", "IP", "NODE"};
@@ -305,13 +287,6 @@ Result<std::vector<std::string>> CheckPeerUrls(std::vector<std::string> urls) {
   std::sort(urls.begin(), urls.end());
   urls.erase(std::unique(urls.begin(), urls.end()), urls.end());
   return urls;
-}
-
-bool IsLoopback(std::string_view url) {
-  const auto parts = Split(url);
-  if (!parts) return false;
-  const std::string_view host = HostOf(parts->authority);
-  return host == "localhost" || host == "::1" || host.starts_with("127.");
 }
 
 }  // namespace rescue::etcd

@@ -52,7 +52,4 @@ std::uint64_t DeriveClusterId(std::vector<std::uint64_t> member_ids);
 // query; sorted. Error: kUsage "bad-peer-url".
 Result<std::vector<std::string>> CheckPeerUrls(std::vector<std::string> urls);
 
-// True for a URL that only reaches the machine itself (localhost, 127.0.0.0/8, ::1).
-bool IsLoopback(std::string_view url);
-
 }  // namespace rescue::etcd

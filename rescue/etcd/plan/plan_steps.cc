@@ -461,8 +461,11 @@ void ExplainState(const Findings& findings, const PlanOptions& options, Plan& pl
   }
   if (!findings.DowngradeTarget().empty())
     plan.warnings.push_back(DescribeDowngrade(findings, plan));
+  const bool is_one_machine =
+      options.peer_urls.empty() && !plan.cluster.removed.empty() &&
+      std::ranges::all_of(plan.cluster.removed, AreAllLoopback, &raftlog::Member::peer_urls);
   for (const auto& url : plan.cluster.survivor.peer_urls) {
-    if (url.find("localhost") == std::string::npos) continue;
+    if (is_one_machine || !IsLoopback(url)) continue;
     plan.warnings.push_back(
         Offer("peer URL {} is only reachable from this machine, so members on other machines "
               "cannot join[ (change it with <--peer-url>)]",

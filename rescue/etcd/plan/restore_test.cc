@@ -356,5 +356,22 @@ TEST_CASE("AThousandOldSnapsDoNotMakeAThousandSteps") {
   CHECK(plan->edits.size() < 120);
 }
 
+TEST_CASE("OnlyALoopbackPeerUrlGetsTheWarningThatNoMemberCanJoin") {
+  const Survivor survivor("3516-leader");
+  const auto warns = [&](const std::string& host) {
+    PlanOptions options = RestoreOptions();
+    if (!host.empty()) options.peer_urls = {"http://" + host + ":2380"};
+    return std::ranges::any_of(Rehearsed(survivor, options).plan.warnings,
+                               [](const Prose& warning) {
+                                 return warning.text().contains("only reachable from this machine");
+                               });
+  };
+  CHECK(warns("localhost"));
+  CHECK(warns("127.0.0.1"));
+  CHECK(warns("[::1]"));
+  CHECK_FALSE(warns("localhost-gw.example.com"));
+  CHECK_FALSE(warns(""));  // All members of this cluster ran on one machine.
+}
+
 }  // namespace
 }  // namespace rescue::etcd

@@ -1,7 +1,5 @@
 #include "rescue/etcd/raftlog/member.h"
 
-#include <charconv>
-
 #include "rescue/common/base/json.h"
 
 namespace rescue::raftlog {
@@ -95,11 +93,9 @@ std::string WriteMemberAttributes(const Member& member) {
 std::string FormatMemberId(std::uint64_t id) { return fmt::format("{:x}", id); }
 
 std::optional<std::uint64_t> ParseMemberId(std::string_view text) {
-  std::uint64_t id = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), id, 16);
+  const auto id = ParseInteger(text, 16);
   // One spelling only, so that two names never mean the same member.
-  if (error != std::errc() || FormatMemberId(id) != text) return std::nullopt;
-  return id;
+  return id && FormatMemberId(*id) == text ? id : std::nullopt;
 }
 
 std::string GoJson(const ordered_json& value) {

@@ -5,6 +5,7 @@
 #include <nlohmann/json_fwd.hpp>
 
 #include "rescue/common/base/base.h"
+#include "rescue/common/base/url.h"
 
 namespace rescue::raftlog {
 
@@ -16,6 +17,19 @@ struct Member {
   bool is_learner = false;
   bool operator==(const Member&) const = default;
 };
+
+// Returns the entry of `list` that has one of the member's peer URLs, or null.
+inline const Member* FindByAddress(const std::vector<Member>& list, const Member& member) {
+  const auto found = std::ranges::find_if(list, [&](const Member& listed) {
+    return HaveCommonUrl(listed.peer_urls, member.peer_urls);
+  });
+  return found == list.end() ? nullptr : &*found;
+}
+
+// A restore or a rejoin changes a member's ID, and a move changes its peer URLs.
+inline bool IsSameMember(const Member& a, const Member& b) {
+  return (a.id != 0 && a.id == b.id) || HaveCommonUrl(a.peer_urls, b.peer_urls);
+}
 
 // Sorts into the order in which all text lists members: by name, and those without a name last.
 template <typename Item, typename GetName = std::string Member::*>

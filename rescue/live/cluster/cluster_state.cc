@@ -1,6 +1,5 @@
 #include "rescue/live/cluster/cluster_state.h"
 
-#include <charconv>
 #include <ranges>
 
 #include "rescue/etcd/inspect/findings.h"
@@ -21,12 +20,6 @@ std::string_view TextAfter(std::string_view text, std::string_view prefix) {
   return at == std::string_view::npos ? std::string_view() : text.substr(at + prefix.size());
 }
 
-std::uint64_t LeadingNumber(std::string_view text, int base) {
-  std::uint64_t number = 0;
-  (void)std::from_chars(text.data(), text.data() + text.size(), number, base);
-  return number;
-}
-
 // Prometheus prints large numbers with an exponent.
 std::optional<std::uint64_t> ParseSizeMetric(std::string_view metrics, std::string_view name) {
   constexpr std::size_t kLongestNumber = 32;
@@ -45,7 +38,7 @@ std::vector<etcd::Alarm> ParseAlarmMetrics(std::string_view metrics) {
     if (!line.starts_with("etcd_debugging_server_alarms{") || line.ends_with(" 0")) continue;
     for (const auto& [name, type] : kAlarmNames) {
       if (!line.contains(name)) continue;
-      alarms.push_back({LeadingNumber(TextAfter(line, "server_id=\""), 16), type});
+      alarms.push_back({http::NumberIn(TextAfter(line, "server_id=\""), 16), type});
     }
   }
   return alarms;
@@ -67,7 +60,7 @@ std::vector<etcd::Alarm> ParseAlarms(const std::vector<std::string>& errors) {
   for (const std::string& line : errors) {
     for (const auto& [name, type] : kAlarmNames) {
       if (!TextAfter(line, "alarm:").starts_with(name)) continue;
-      alarms.push_back({LeadingNumber(TextAfter(line, "memberID:"), 10), type});
+      alarms.push_back({http::NumberIn(TextAfter(line, "memberID:"), 10), type});
     }
   }
   return alarms;

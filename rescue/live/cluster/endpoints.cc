@@ -82,9 +82,8 @@ std::vector<Peer> AskAll(const datadir::Target& target, std::vector<std::string>
 
 // Returns whether one of the answers is this member's.
 bool TakeAnswer(const std::vector<Peer>& answers, Peer& peer) {
-  const std::vector<std::string>& urls = peer.member.peer_urls;
   const auto answer = std::ranges::find_if(answers, [&](const Peer& each) {
-    return std::ranges::find_first_of(urls, each.member.peer_urls) != urls.end();
+    return HaveCommonUrl(peer.member.peer_urls, each.member.peer_urls);
   });
   if (answer == answers.end()) return false;
   peer.problem.clear();

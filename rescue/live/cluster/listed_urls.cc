@@ -25,7 +25,7 @@ node::Resolver MakeResolver() {
 
 void RelocateLoopbackUrls(Peer& peer, const std::function<bool(const std::string&)>& is_local) {
   const auto is_at_loopback = [](const raftlog::Member& member) {
-    return node::AreAllLoopback(member.peer_urls);
+    return AreAllLoopback(member.peer_urls);
   };
   // Otherwise only the entry of the member that has answered is known to mean its machine.
   const bool is_one_machine = std::ranges::all_of(peer.members, is_at_loopback);
@@ -40,7 +40,7 @@ void RelocateLoopbackUrls(Peer& peer, const std::function<bool(const std::string
     for (std::string& url : member.peer_urls) {
       http::Server server = http::Server::Of(url);
       server.host = http::Server::Of(reached).host;
-      url = fmt::format("{}://{}", server.tls ? "https" : "http", server.Authority());
+      url = server.Text();
     }
   };
   // The default URL of a restore may have another scheme and port than the member's listener.
@@ -52,7 +52,7 @@ void RelocateLoopbackUrls(Peer& peer, const std::function<bool(const std::string
 
 bool LeadsBackToSelf(const raftlog::Member& other, const raftlog::Member& self) {
   const auto port_of = [](const std::string& url) { return http::Server::Of(url).port; };
-  return node::AreAllLoopback(other.peer_urls) && !node::AreAllLoopback(self.peer_urls) &&
+  return AreAllLoopback(other.peer_urls) && !AreAllLoopback(self.peer_urls) &&
          compat::Contains(self.peer_urls, port_of(other.peer_urls.front()), port_of);
 }
 

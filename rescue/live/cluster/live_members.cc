@@ -10,7 +10,6 @@
 namespace rescue::live {
 namespace {
 
-using observe::FindAt;
 using observe::kMaxConfiguredMembers;
 using raftlog::Member;
 
@@ -40,7 +39,8 @@ std::vector<Member> FindCallers(const Member& self, std::vector<std::string> url
   std::vector<Member> callers;
   for (const std::string& url : urls) {
     const Member caller = {0, "", {url}, {}};
-    if (callers.size() < kMaxCallers && !FindAt(callers, caller) && !FindAt({self}, caller)) {
+    if (callers.size() < kMaxCallers && !FindByAddress(callers, caller) &&
+        !FindByAddress({self}, caller)) {
       callers.push_back(caller);
     }
   }
@@ -53,10 +53,10 @@ bool AddListedMembers(const std::vector<Peer>& peers, const std::vector<Member>&
   const std::size_t before = members.size();
   for (const Peer& peer : peers) {
     const bool lists_us = std::ranges::any_of(
-        own, [&](const Member& member) { return FindAt(peer.members, member) != nullptr; });
+        own, [&](const Member& member) { return FindByAddress(peer.members, member) != nullptr; });
     if (!lists_us && cluster_id != 0 && peer.cluster_id != cluster_id) continue;
     for (Member listed : peer.members) {
-      if (FindAt(members, listed) || FindAt(own, listed)) continue;
+      if (FindByAddress(members, listed) || FindByAddress(own, listed)) continue;
       listed.id = 0;
       if (members.size() < kMaxConfiguredMembers) members.push_back(std::move(listed));
     }
@@ -82,9 +82,9 @@ void TakeOwnEntry(const std::vector<Peer>& peers, Member& self) {
   for (const Peer& peer : peers) {
     // Every machine has the loopback addresses, so they count only in a cluster on one machine.
     const bool is_one_machine =
-        std::ranges::all_of(peer.members, node::AreAllLoopback, &Member::peer_urls);
+        std::ranges::all_of(peer.members, AreAllLoopback, &Member::peer_urls);
     const auto is_here = [&](const std::string& url) {
-      return (is_one_machine || !node::AreAllLoopback({url})) && IsLocalUrl(url);
+      return (is_one_machine || !AreAllLoopback({url})) && IsLocalUrl(url);
     };
     for (const Member& listed : peer.members) {
       if (!self.peer_urls.empty()) return;
@@ -101,7 +101,7 @@ void AlignUrls(std::vector<Peer>& peers, std::vector<Member>& members, Member& s
                const node::Resolver& resolve) {
   for (Peer& peer : peers) {
     // In a cluster on one machine, loopback URLs mean the same for all members.
-    if (!node::AreAllLoopback(self.peer_urls)) RelocateLoopbackUrls(peer, IsLocalUrl);
+    if (!AreAllLoopback(self.peer_urls)) RelocateLoopbackUrls(peer, IsLocalUrl);
   }
   const auto align = [&](Member& member) {
     if (member.id != 0) return;
@@ -200,13 +200,13 @@ MemberSurvey SurveyMembers(const datadir::Target& target, const etcd::Findings* 
   std::vector<Member> moved;
   if (stored_skipped.empty()) members = stored.others;
   for (const Member& member : configured.others) {
-    if (FindAt(members, member)) continue;
+    if (FindByAddress(members, member)) continue;
     if (configured_skipped.empty()) {
-      const Member* const known = FindAt(stored.others, member);
+      const Member* const known = FindByAddress(stored.others, member);
       const auto namesake = std::ranges::find(stored.others, member.name, &Member::name);
       const bool has_moved = known == nullptr && !stored_skipped.empty() &&
                              namesake != stored.others.end() &&
-                             !FindAt(configured.others, *namesake);
+                             !FindByAddress(configured.others, *namesake);
       if (has_moved) moved.push_back(*namesake);
       members.push_back(known != nullptr ? *known
                         : has_moved      ? AtNewAddress(*namesake, member)
@@ -216,13 +216,13 @@ MemberSurvey SurveyMembers(const datadir::Target& target, const etcd::Findings* 
     }
   }
   for (const Member& member : stored.others) {
-    if (FindAt(members, member) || FindAt(moved, member)) continue;
+    if (FindByAddress(members, member) || FindByAddress(moved, member)) continue;
     survey.skipped.push_back({.member = member, .problem = stored_skipped});
   }
 
   if (!options.former_members.empty() && why_not(OwnUrls(stored)).empty()) {
     std::ranges::copy_if(options.former_members, std::back_inserter(members),
-                         [known = members](const Member& it) { return !FindAt(known, it); });
+                         [known = members](const Member& it) { return !FindByAddress(known, it); });
   }
 
   const std::vector<Peer> endpoints = may_ask ? AskEndpoints(target) : std::vector<Peer>();
@@ -249,7 +249,8 @@ MemberSurvey SurveyMembers(const datadir::Target& target, const etcd::Findings* 
     if (!callers.empty() && why_not(survey.self.peer_urls).empty()) {
       std::vector<Peer> peers = ProbePeers(target, survey.self, callers);
       AlignUrls(peers, members, survey.self, resolve);
-      std::erase_if(peers, [&](const Peer& peer) { return !FindAt(peer.members, survey.self); });
+      std::erase_if(peers,
+                    [&](const Peer& peer) { return !FindByAddress(peer.members, survey.self); });
       AddListedMembers(peers, own, survey.cluster_id, members);
     }
   }

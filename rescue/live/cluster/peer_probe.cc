@@ -83,7 +83,7 @@ std::vector<std::string> LocalUrls(const std::vector<std::string>& listen,
   std::vector<std::string> urls = listen;
   for (std::string& url : urls) {
     http::Server server = http::Server::Of(url);
-    if (!IsHttpUrl(url) || (server.host != "0.0.0.0" && server.host != "::")) continue;
+    if (!IsHttpUrl(url) || !ListensEverywhere(url)) continue;
     server.host = "127.0.0.1";
     for (const std::string& own : advertised) {
       const LocalAddresses addresses = FindLocalAddresses(own);
@@ -91,7 +91,7 @@ std::vector<std::string> LocalUrls(const std::vector<std::string>& listen,
       server.host = addresses.has_others ? addresses.local.front() : http::Server::Of(own).host;
       break;
     }
-    url = fmt::format("{}://{}", server.tls ? "https" : "http", server.Authority());
+    url = server.Text();
   }
   return urls;
 }
@@ -203,9 +203,8 @@ class Probe {
     if (is_current) urls = listed->client_urls;
     // On another host, a loopback URL would lead to this node's own etcd.
     const auto is_here = [](const std::string& url) {
-      const std::string name = http::Server::Of(url).host;
-      const auto address = host::ParseIpAddress(name);
-      return name == "localhost" || name == "0.0.0.0" || name == "::" ||
+      const auto address = host::ParseIpAddress(Url::Of(url).host);
+      return IsLoopback(url) || ListensEverywhere(url) ||
              (address && host::IsOfThisMachine(*address));
     };
     if (!is_local && std::ranges::none_of(peer.member.peer_urls, is_here)) {

@@ -94,7 +94,7 @@ datadir::Target NodeWith(const std::string& own, const std::string& other) {
   datadir::Target target;
   node::Manifest& etcd = target.node.emplace().layout.etcd.emplace();
   etcd.name = "a";
-  etcd.initial_cluster = {"a=" + own, "b=" + other};
+  etcd.initial_cluster = node::ParseInitialCluster({"a=" + own, "b=" + other});
   return target;
 }
 

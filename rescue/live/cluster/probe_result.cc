@@ -71,11 +71,8 @@ VoterCount CountVoters(const Peer& viewer, const std::vector<Peer>& peers, std::
   for (const raftlog::Member& member : members) {
     if (member.is_learner) continue;
     ++count.all;
-    const auto peer = std::ranges::find_if(peers, [&](const Peer& each) {
-      const auto& urls = each.member.peer_urls;
-      return (member.id != 0 && each.member.id == member.id) ||
-             std::ranges::find_first_of(urls, member.peer_urls) != urls.end();
-    });
+    const auto peer = std::ranges::find_if(
+        peers, [&](const Peer& each) { return IsSameMember(each.member, member); });
     if (peer == peers.end()) continue;
     // What this machine cannot reach, its etcd cannot reach either.
     const bool is_cut_off = is_local && peer->contact == Contact::kUnknown && peer->is_unreachable;

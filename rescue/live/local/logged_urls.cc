@@ -2,7 +2,6 @@
 
 #include <cctype>
 
-#include "rescue/advice/node/address.h"
 #include "rescue/advice/node/flags.h"
 #include "rescue/etcd/inspect/identity.h"
 
@@ -24,11 +23,9 @@ std::vector<std::string> ValuesInLines(const std::vector<std::string>& lines,
   return values;
 }
 
-// Takes entries of the form URL or NAME=URL.
-std::vector<std::string> ValidUrlsAmong(std::vector<std::string> entries) {
+std::vector<std::string> ValidUrlsAmong(const std::vector<std::string>& logged) {
   std::vector<std::string> urls;
-  for (std::string& url : entries) {
-    url.erase(0, url.find('=') + 1);
+  for (const std::string& url : logged) {
     if (etcd::CheckPeerUrls({url}) && !compat::Contains(urls, url)) urls.push_back(url);
   }
   return urls;
@@ -65,7 +62,12 @@ std::vector<std::string> FindLoggedCallers(const EtcdLog& log) {
 }
 
 std::vector<std::string> FindLoggedCluster(const EtcdLog& log) {
-  return ValidUrlsAmong(FindLoggedSetting(log, "initial-cluster", "ETCD_INITIAL_CLUSTER"));
+  std::vector<std::string> urls;
+  const auto entries = FindLoggedSetting(log, "initial-cluster", "ETCD_INITIAL_CLUSTER");
+  for (const raftlog::Member& member : node::ParseInitialCluster(entries)) {
+    std::ranges::copy(member.peer_urls, std::back_inserter(urls));
+  }
+  return ValidUrlsAmong(urls);
 }
 
 raftlog::Member FindLoggedSelf(const EtcdLog& log) {
@@ -73,7 +75,7 @@ raftlog::Member FindLoggedSelf(const EtcdLog& log) {
   const auto urls = ValidUrlsAmong(
       FindLoggedSetting(log, "initial-advertise-peer-urls", "ETCD_INITIAL_ADVERTISE_PEER_URLS"));
   if (names.size() != 1 || !IsPlainWord(names.front()) || urls.empty() ||
-      !std::ranges::all_of(urls, IsPlainWord) || node::AreAllLoopback(urls)) {
+      !std::ranges::all_of(urls, IsPlainWord) || AreAllLoopback(urls)) {
     return {};
   }
   return {0, names.front(), urls, {}};

@@ -9,7 +9,7 @@ namespace rescue::live {
 namespace {
 
 unsigned PortInUrl(const std::string& url) {
-  return static_cast<unsigned>(std::strtoul(url.c_str() + url.rfind(':') + 1, nullptr, 10));
+  return ParseInteger<unsigned>(Url::Of(url).port).value_or(0);
 }
 
 void AddOwnUrl(const std::string& url, PeerPorts& ports) {

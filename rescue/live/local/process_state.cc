@@ -53,11 +53,15 @@ std::string FindForeignAddress(const datadir::Target& target) {
   if (target.is_copy() || has_own_network || SeesNodeFromContainer(target.node->layout)) {
     return {};
   }
+  return FindForeignListener(etcd);
+}
+
+std::string FindForeignListener(const node::Manifest& etcd) {
   for (const auto* urls : {&etcd.listen_peer_urls, &etcd.listen_client_urls}) {
     for (const std::string& url : *urls) {
       std::string name = http::Server::Of(url).host;
       const auto address = host::ParseIpAddress(name);
-      if (address && name != "0.0.0.0" && name != "::" && !host::IsOfThisMachine(*address)) {
+      if (address && !ListensEverywhere(url) && !host::IsOfThisMachine(*address)) {
         return name;
       }
     }

@@ -18,5 +18,7 @@ Fact IsConnectedToMember(const datadir::Target& target, const LocalProcess& proc
 // Returns an IP address that etcd is to listen on, and that this machine does not have. The target
 // must have a manifest.
 std::string FindForeignAddress(const datadir::Target& target);
+// Like FindForeignAddress, if etcd is known to run in this network namespace.
+std::string FindForeignListener(const node::Manifest& etcd);
 
 }  // namespace rescue::live

@@ -13,8 +13,8 @@
 #include "rescue/advice/node/unit.h"
 #include "rescue/common/base/linked_files.h"
 #include "rescue/common/base/whole_file.h"
-#include "rescue/etcd/inspect/identity.h"
 #include "rescue/live/cluster/peer_probe.h"
+#include "rescue/live/local/process_state.h"
 #include "rescue/live/network/message.h"
 #include "rescue/live/network/sockets.h"
 #include "rescue/repair/datadir/etcd_user.h"
@@ -152,10 +152,6 @@ std::optional<std::uint64_t> FreeBytesForDatabase(const datadir::Target& target)
   return is_apart ? free[0] : free[0] - std::min(free[0], kNewWalBytes);
 }
 
-bool IsWildcardHost(const std::string& host) {
-  return host.empty() || host == "0.0.0.0" || host == "::";
-}
-
 // Address translation or a proxy can lead any URL to etcd. So the answer is no only if the protocol
 // differs, or a connection ends on this machine at a port that nothing else serves.
 Fact ReachesListener(const std::string& url, const std::vector<std::string>& listen_urls) {
@@ -172,15 +168,15 @@ Fact ReachesListener(const std::string& url, const std::vector<std::string>& lis
     }
     has_same_scheme = true;
     if (listener.port != wanted.port) continue;
-    if (listener.host == wanted.host || (IsWildcardHost(listener.host) && IsLocalUrl(url))) {
+    if (listener.host == wanted.host || (ListensEverywhere(listen_url) && IsLocalUrl(url))) {
       return Fact::Yes();
     }
     has_same_port = true;
   }
   const bool is_address = host::ParseIpAddress(wanted.host).has_value();
   if (has_same_port) {
-    const bool only_loopback = std::ranges::all_of(listen_urls, etcd::IsLoopback);
-    const bool misses = is_address && !etcd::IsLoopback(url) && (only_loopback || IsLocalUrl(url));
+    const bool only_loopback = std::ranges::all_of(listen_urls, IsLoopback);
+    const bool misses = is_address && !IsLoopback(url) && (only_loopback || IsLocalUrl(url));
     return misses ? Fact::No() : Fact::Unknown();
   }
   const auto port = static_cast<unsigned>(std::strtoul(wanted.port.c_str(), nullptr, 10));
@@ -202,15 +198,10 @@ std::optional<RejoinObstacle> FindStartFailure(const datadir::Target& target) {
     return RejoinObstacle{fmt::format("etcd's --{} {} does not exist", flag, shown),
                           {{.sentence = "restore or create " + shown}}};
   }
-  for (const auto* urls : {&etcd.listen_peer_urls, &etcd.listen_client_urls}) {
-    for (const std::string& url : *urls) {
-      const std::string name = http::Server::Of(url).host;
-      const auto address = host::ParseIpAddress(name);
-      if (!address || IsWildcardHost(name) || host::IsOfThisMachine(*address)) continue;
-      return RejoinObstacle{
-          fmt::format("etcd is to listen on {}, which is not an address of this machine", name),
-          {{.sentence = "correct the address in etcd's flags, or give it to this machine"}}};
-    }
+  if (const std::string address = FindForeignListener(etcd); !address.empty()) {
+    return RejoinObstacle{
+        fmt::format("etcd is to listen on {}, which is not an address of this machine", address),
+        {{.sentence = "correct the address in etcd's flags, or give it to this machine"}}};
   }
   return std::nullopt;
 }

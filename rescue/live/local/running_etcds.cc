@@ -17,12 +17,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// "" where there is none: also of a process that ends meanwhile.
-std::string ReadText(const std::string& path) {
-  const auto content = ReadSmallFile(path, kMiB);
-  return content && *content ? std::string(AsText(**content)) : std::string();
-}
-
 // Words that end with a zero byte, as /proc has them.
 std::vector<std::string> ReadWords(const std::string& path) {
   std::vector<std::string> words;
@@ -55,8 +49,8 @@ bool SharesMountNamespace(const fs::path& process) {
 // Whether a process is this node's: it sees the same files, or a container runtime has started it.
 bool IsOfThisNode(const fs::path& process) {
   if (SharesMountNamespace(process)) return true;
-  const std::string groups = ReadText(process / "cgroup");
-  if (groups == ReadText("/proc/self/cgroup")) return false;
+  const std::string groups = ReadTextOrEmpty(process / "cgroup");
+  if (groups == ReadTextOrEmpty("/proc/self/cgroup")) return false;
   constexpr std::string_view kRuntimes[] = {"kubepods", "docker", "crio", "cri-containerd",
                                             "libpod"};
   return IsInContainer(process.filename()) ||
@@ -191,7 +185,7 @@ Manifest ArgumentsOf(pid_t process) {
   Manifest arguments =
       ManifestOf(ReadWords(fmt::format("/proc/{}/cmdline", process)), environment, place);
   if (arguments.config_file.empty()) return arguments;
-  const std::string text = ReadText(SeenBy(process, arguments.config_file));
+  const std::string text = ReadTextOrEmpty(SeenBy(process, arguments.config_file));
   return ParseManifest(text, arguments.config_file, ManifestForm::kYaml).value_or(arguments);
 }
 
@@ -210,10 +204,10 @@ pid_t SandboxOf(const EtcdPod& pod) {
   for (const auto& entry : fs::directory_iterator("/proc", error)) {
     const std::string name = entry.path().filename();
     if (name.find_first_not_of("0123456789") != std::string::npos) continue;
-    const std::string groups = ReadText(entry.path() / "cgroup");
+    const std::string groups = ReadTextOrEmpty(entry.path() / "cgroup");
     if (!groups.contains("pod" + pod.uid) && !groups.contains(for_systemd)) continue;
     // After the name in parentheses, the start time is field 20 (proc_pid_stat(5)).
-    const std::string status = ReadText(entry.path() / "stat");
+    const std::string status = ReadTextOrEmpty(entry.path() / "stat");
     const auto fields = WordsOf(status.substr(status.rfind(')') + 1));
     // CRI-O's monitor is in the pod's cgroup, but in the node's network.
     if (fields.size() < 20 || status.contains("(conmon)")) continue;

@@ -1,34 +1,20 @@
 #include "rescue/live/network/message.h"
 
-#include <charconv>
-
 #include "rescue/common/base/text_encoding.h"
 
 namespace rescue::http {
 
 Server Server::Of(std::string_view url) {
-  Server server;
-  server.tls = !url.starts_with("http:");
-  if (const auto scheme = url.find("://"); scheme != std::string_view::npos) {
-    url.remove_prefix(scheme + 3);
-  }
-  url = url.substr(0, url.find('/'));
-  const auto bracket = url.starts_with('[') ? url.find(']') : 0;
-  const auto colon = std::min(url.find(':', std::min(bracket, url.size())), url.size());
-  server.host = LowerCase(std::string(url.substr(0, colon)));
-  if (server.host.starts_with('[')) server.host = server.host.substr(1, server.host.find(']') - 1);
-  server.port = url.substr(std::min(colon + 1, url.size()));
+  Server server{Url::Of(url), !url.starts_with("http:")};
+  server.scheme = server.tls ? "https" : "http";
+  server.host = LowerCase(server.host);
   if (server.port.empty()) server.port = server.tls ? "443" : "80";
   return server;
 }
 
-std::string Server::Authority() const {
-  return host.contains(':') ? fmt::format("[{}]:{}", host, port) : fmt::format("{}:{}", host, port);
-}
-
-std::uint64_t NumberIn(std::string_view text) {
+std::uint64_t NumberIn(std::string_view text, int base) {
   std::uint64_t number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number);
+  std::from_chars(text.data(), text.data() + text.size(), number, base);
   return number;
 }
 

@@ -3,18 +3,16 @@
 
 #include "rescue/common/base/base.h"
 #include "rescue/common/base/fields.h"
+#include "rescue/common/base/url.h"
 
 namespace rescue::http {
 
-// The scheme, host and port of a URL.
-struct Server {
+// A URL with a lower-case host, a port, and the scheme http or https.
+struct Server : Url {
   bool tls = false;
-  std::string host;  // lower case; an IPv6 address has no brackets
-  std::string port;
 
-  // Takes "https://HOST:PORT/PATH". A missing port is 80 or 443, and a missing scheme is https.
+  // A missing port is 80 or 443, and any scheme but http is https.
   static Server Of(std::string_view url);
-  std::string Authority() const;  // "host:port", "[::1]:443"
 };
 
 struct Request {
@@ -47,6 +45,6 @@ std::string Decode(std::string_view text);
 std::string EncodeForm(const Fields& fields);
 
 // Returns the decimal number that `text` starts with, or 0.
-std::uint64_t NumberIn(std::string_view text);
+std::uint64_t NumberIn(std::string_view text, int base = 10);
 
 }  // namespace rescue::http

@@ -33,11 +33,6 @@ ino_t IdOfNamespace(const std::string& path) {
   return ::stat(path.c_str(), &status) == 0 ? status.st_ino : 0;
 }
 
-std::string ReadOrEmpty(const std::string& path) {
-  const auto bytes = ReadSmallFile(path, 16 * kMiB);
-  return bytes && *bytes ? std::string(AsText(**bytes)) : std::string();
-}
-
 // The same configuration gives the same object, which remembers its slow lookups.
 std::shared_ptr<const NameService> NameServiceFor(const NameConfiguration& configuration) {
   static std::mutex mutex;
@@ -103,7 +98,7 @@ std::optional<Network> NetworkOf(pid_t process, const std::string& hosts_file) {
   NameConfiguration names = std::async(std::launch::async, EnterNameConfigurationOf, process).get();
   if (names.hosts.empty()) names.hosts = ReadBelow("", hosts_file);
   if (SharesNetworkWith(process)) {
-    if (names == ReadNameConfiguration(ReadOrEmpty)) return std::nullopt;
+    if (names == ReadNameConfiguration(ReadTextOrEmpty)) return std::nullopt;
     space = {};
   }
   return Network{std::move(space), NameServiceFor(names)};
@@ -141,7 +136,7 @@ std::shared_ptr<const NameService> CurrentNameService() {
   const std::scoped_lock lock(Entered().mutex);
   const auto found = Entered().by_namespace.find(IdOfNamespace(PathOfThisThread("ns/net")));
   if (found != Entered().by_namespace.end() && found->second) return found->second;
-  return NameServiceFor(ReadNameConfiguration(ReadOrEmpty));
+  return NameServiceFor(ReadNameConfiguration(ReadTextOrEmpty));
 }
 
 }  // namespace rescue::host

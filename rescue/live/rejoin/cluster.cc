@@ -4,7 +4,6 @@
 
 #include "rescue/advice/procedures/steps.h"
 #include "rescue/common/base/side_by_side.h"
-#include "rescue/etcd/inspect/identity.h"
 #include "rescue/live/cluster/divergence.h"
 
 namespace rescue::rejoin {
@@ -154,13 +153,13 @@ std::vector<std::string> EndpointsOf(const raftlog::Member& member) {
   for (const std::string& url : member.client_urls) {
     if (!url.starts_with("http")) continue;
     http::Server server = http::Server::Of(url);
-    const bool is_unspecified = server.host == "0.0.0.0" || server.host == "::";
+    const bool is_unspecified = ListensEverywhere(url);
     if (!is_unspecified) AddEndpoints(endpoints, {url});
-    if (!is_unspecified && !etcd::IsLoopback(url)) continue;
+    if (!is_unspecified && !IsLoopback(url)) continue;
     for (const std::string& peer_url : member.peer_urls) {
-      if (!is_unspecified && etcd::IsLoopback(peer_url)) continue;
+      if (!is_unspecified && IsLoopback(peer_url)) continue;
       server.host = http::Server::Of(peer_url).host;
-      AddEndpoints(endpoints, {(server.tls ? "https://" : "http://") + server.Authority()});
+      AddEndpoints(endpoints, {server.Text()});
     }
   }
   return endpoints;
@@ -260,7 +259,7 @@ void ClusterWatcher::AskMember(ClusterMember& each) const {
     for (const std::string& url : each.member.client_urls) {
       http::Server server = http::Server::Of(url);
       server.host = "0.0.0.0";
-      member.client_urls.push_back((server.tls ? "https://" : "http://") + server.Authority());
+      member.client_urls.push_back(server.Text());
     }
   }
   each.error = Error(ErrorKind::kOther, "not-started", "it has never started");

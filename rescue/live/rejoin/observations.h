@@ -57,6 +57,4 @@ struct Cluster {
   }
 };
 
-using causes::HaveCommonUrl;
-
 }  // namespace rescue::rejoin

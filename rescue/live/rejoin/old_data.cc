@@ -4,6 +4,7 @@
 #include "rescue/etcd/compare/read_keys.h"
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/etcd/inspect/online_inspection.h"
+#include "rescue/etcd/mvcc/stable_read.h"
 #include "rescue/live/cluster/running_member.h"
 #include "rescue/live/rejoin/member_files.h"
 #include "rescue/live/rejoin/plan.h"
@@ -130,10 +131,15 @@ bool MatchHashes(const OldData& data, const std::string& endpoint, EtcdClient& c
 // A record that a running etcd is writing looks corrupt, but only once.
 Result<etcd::Findings> InspectBesideEtcd(const FileView& files,
                                          const etcd::InspectOptions& options = {}) {
-  auto findings = etcd::Inspect(files, options);
-  const bool seems_corrupt =
-      findings && findings->log && findings->log->end.kind == raftlog::LogEndKind::kDamaged;
-  if (seems_corrupt) findings = etcd::Inspect(files, options);
+  constexpr int kMaxInspections = 5;
+  Result<etcd::Findings> findings;
+  const auto inspect = [&, earlier = std::optional<std::uint64_t>()]() mutable {
+    findings = etcd::Inspect(files, options);
+    const raftlog::LogEnd* const end = findings && findings->log ? &findings->log->end : nullptr;
+    return end == nullptr || end->kind != raftlog::LogEndKind::kDamaged ||
+           std::exchange(earlier, end->offset) == end->offset;
+  };
+  etcd::RetryRead(inspect, kMaxInspections);
   return findings;
 }
 

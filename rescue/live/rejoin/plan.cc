@@ -4,7 +4,6 @@
 #include "rescue/advice/node/quota.h"
 #include "rescue/advice/procedures/steps.h"
 #include "rescue/etcd/inspect/findings.h"
-#include "rescue/etcd/inspect/identity.h"
 
 namespace rescue::rejoin {
 namespace {
@@ -145,7 +144,7 @@ causes::RejoinFacts GatherFacts(const LocalMember& local, const Cluster& cluster
   const std::string& endpoint = cluster.leader().endpoint;
   node::Node host = local.host;
   // Members on one machine differ in their ports.
-  if (host.clients && etcd::IsLoopback(endpoint)) host.clients->listen_urls = {endpoint};
+  if (host.clients && IsLoopback(endpoint)) host.clients->listen_urls = {endpoint};
   facts.etcdctl = node::Format(node::ResolveEtcdctl(host, endpoint));
   facts.is_etcdctl_portable = node::IsEtcdctlPortable(local.host);
   if (own != &cluster.leader()) facts.etcdctl_on = causes::NameOf(cluster.leader().member);

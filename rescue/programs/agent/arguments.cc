@@ -1,7 +1,5 @@
 #include "rescue/programs/agent/arguments.h"
 
-#include <charconv>
-
 #include "rescue/common/base/text_encoding.h"
 
 namespace rescue::agent {
@@ -17,9 +15,7 @@ std::unexpected<Error> BadArguments(std::string message) {
 }
 
 Result<std::chrono::seconds> ParseSeconds(std::string_view text) {
-  unsigned seconds = 0;
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), seconds);
-  if (error == std::errc() && end == text.end()) return std::chrono::seconds(seconds);
+  if (const auto seconds = ParseInteger<unsigned>(text)) return std::chrono::seconds(*seconds);
   return BadArguments("not a number of seconds: " + Printable(text, 40));
 }
 

@@ -155,19 +155,13 @@ Status EtcdbrctlOptions::TranslateMembers(etcd::PlanOptions& member,
                                           unattended::InitializeRequest& wanted) const {
   if (!peer_urls_.empty()) member.peer_urls = peer_urls_;
   if (initial_cluster_.empty()) return {};
-  std::vector<raftlog::Member> members;
-  for (const std::string& entry : node::SplitList(initial_cluster_)) {
-    const std::size_t equals = entry.find('=');
-    if (equals == 0 || equals == std::string::npos) {
-      return Fail(ErrorKind::kUsage, "bad-peer-url",
-                  fmt::format("invalid entry {} in --initial-cluster", Printable(entry, 200)),
-                  "specify each member as NAME=URL");
-    }
-    const std::string name = entry.substr(0, equals);
-    const auto known = std::ranges::find(members, name, &raftlog::Member::name);
-    raftlog::Member& listed = known == members.end() ? members.emplace_back() : *known;
-    listed.name = name;
-    listed.peer_urls.push_back(entry.substr(equals + 1));
+  auto members = node::ParseInitialCluster(node::SplitList(initial_cluster_));
+  if (const auto bad = std::ranges::find(members, "", &raftlog::Member::name);
+      bad != members.end()) {
+    return Fail(ErrorKind::kUsage, "bad-peer-url",
+                fmt::format("invalid entry {} in --initial-cluster",
+                            Printable(bad->peer_urls.front(), 200)),
+                "specify each member as NAME=URL");
   }
   if (const auto own = session::FindOwnMember(members, {member.name, member.peer_urls})) {
     if (member.name.empty()) member.name = own->name;

@@ -20,9 +20,7 @@ struct FreeAddresses {
 
 // On the default route's interface, as kubeadm chooses; else the only one that there is.
 std::string OwnAddress() {
-  const auto routes = ReadSmallFile("/proc/net/route", kMiB);
-  const std::string interface =
-      routes && *routes ? DefaultInterface(AsText(**routes)) : std::string();
+  const std::string interface = DefaultInterface(ReadTextOrEmpty("/proc/net/route"));
   ifaddrs* found = nullptr;
   if (::getifaddrs(&found) != 0) return {};
   const std::unique_ptr<ifaddrs, FreeAddresses> all(found);

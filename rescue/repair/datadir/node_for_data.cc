@@ -1,6 +1,5 @@
 #include "rescue/repair/datadir/node_for_data.h"
 
-#include "rescue/advice/node/address.h"
 #include "rescue/advice/node/certificates.h"
 #include "rescue/advice/node/installed.h"
 #include "rescue/advice/procedures/steps.h"
@@ -46,7 +45,7 @@ void RecognizeChart(const node::Layout& layout, const FileView& data,
   const node::NodeKind& chart = node::KindOf("bitnami");
   const bool has_its_path = layout.data_directory.starts_with("bitnami/etcd/");
   const bool has_its_service = std::ranges::any_of(urls, [&](const std::string& url) {
-    const auto address = node::ParseSetAddress(node::HostOfUrl(url));
+    const auto address = node::ParseSetAddress(Url::Of(url).host);
     return address && address->service.ends_with(chart.service_suffix);
   });
   if (!has_its_service || (!has_its_path && !host.kind->name.starts_with("statefulset"))) return;

@@ -7,7 +7,6 @@ namespace rescue::guide {
 namespace {
 
 using Positions = std::vector<std::size_t>;
-using session::IsSameMember;
 
 causes::NodeReport ReportOf(const Examined& examined) {
   const etcd::Copy& data = examined.data;

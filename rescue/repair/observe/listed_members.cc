@@ -31,10 +31,10 @@ etcd::Identity StoredMembers(const datadir::Target& target, const etcd::Findings
 // Without a WAL and without --initial-* flags, as under K3s, etcd bootstraps a member at its default
 // URL. That is no member of the cluster, whose database still lists the real one.
 void ReplaceDefaultMember(const etcd::Identity& configured, etcd::Identity& stored) {
-  const Member* const own = FindAt(stored.others, configured.self);
+  const Member* const own = FindByAddress(stored.others, configured.self);
   if (own == nullptr || own->name != configured.self.name ||
       stored.self.peer_urls != std::vector<std::string>{"http://localhost:2380"} ||
-      std::ranges::any_of(own->peer_urls, etcd::IsLoopback)) {
+      std::ranges::any_of(own->peer_urls, IsLoopback)) {
     return;
   }
   stored.self = *own;
@@ -43,14 +43,14 @@ void ReplaceDefaultMember(const etcd::Identity& configured, etcd::Identity& stor
 
 // If the data is that of another member of this node's cluster, that member is one of the others.
 bool TakeOwnerAsOther(const etcd::Identity& configured, etcd::Identity& stored) {
-  const Member* const own = FindAt(stored.others, configured.self);
+  const Member* const own = FindByAddress(stored.others, configured.self);
   if (own == nullptr || own->name != configured.self.name || stored.self.peer_urls.empty()) {
     return false;
   }
   Member owner = stored.self;
   // Once etcd has started on the data, it has published this node's name for the owner.
   if (owner.name == own->name) {
-    const Member* const listed = FindAt(configured.others, owner);
+    const Member* const listed = FindByAddress(configured.others, owner);
     owner.name = listed != nullptr ? listed->name : owner.peer_urls.front();
   }
   stored.others[static_cast<std::size_t>(own - stored.others.data())] = std::move(owner);
@@ -59,16 +59,9 @@ bool TakeOwnerAsOther(const etcd::Identity& configured, etcd::Identity& stored) 
 
 }  // namespace
 
-const Member* FindAt(const std::vector<Member>& members, const Member& member) {
-  const auto found = std::ranges::find_if(members, [&](const Member& other) {
-    return std::ranges::find_first_of(other.peer_urls, member.peer_urls) != other.peer_urls.end();
-  });
-  return found == members.end() ? nullptr : &*found;
-}
-
 void SpellAsListed(Member& member, const std::vector<Member>& list, const node::Resolver& resolve) {
   // The usual case needs no name to be resolved.
-  if (FindAt(list, member) != nullptr) return;
+  if (FindByAddress(list, member) != nullptr) return;
   std::vector<std::string> listed;
   for (const Member& each : list | std::views::take(kMaxConfiguredMembers)) {
     std::ranges::copy(each.peer_urls | std::views::take(kMaxComparedUrls),
@@ -81,18 +74,15 @@ etcd::Identity ConfiguredMembers(const node::Manifest& etcd) {
   etcd::Identity cluster;
   cluster.self.name = etcd.name;
   cluster.self.peer_urls = etcd.initial_advertise_peer_urls;
-  for (const std::string& entry : etcd.initial_cluster) {
-    const std::size_t equals = entry.find('=');
-    if (equals == std::string::npos || cluster.others.size() == kMaxConfiguredMembers) continue;
-    const std::string name = entry.substr(0, equals);
-    std::string url = entry.substr(equals + 1);
-    Member* member = &cluster.self;
-    if (name != etcd.name && !compat::Contains(cluster.self.peer_urls, url)) {
-      const auto known = std::ranges::find(cluster.others, name, &Member::name);
-      member = known == cluster.others.end() ? &cluster.others.emplace_back() : &*known;
+  for (const Member& listed : etcd.initial_cluster) {
+    if (listed.name != etcd.name && !IsSameMember(listed, cluster.self)) {
+      if (cluster.others.size() < kMaxConfiguredMembers) cluster.others.push_back(listed);
+      continue;
     }
-    member->name = name;
-    if (!compat::Contains(member->peer_urls, url)) member->peer_urls.push_back(std::move(url));
+    cluster.self.name = listed.name;
+    for (const std::string& url : listed.peer_urls) {
+      if (!compat::Contains(cluster.self.peer_urls, url)) cluster.self.peer_urls.push_back(url);
+    }
   }
   return cluster;
 }

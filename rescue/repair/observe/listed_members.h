@@ -26,10 +26,6 @@ ListedMembers ListMembers(const datadir::Target& target, const etcd::Findings* f
 void SpellAsListed(raftlog::Member& member, const std::vector<raftlog::Member>& list,
                    const node::Resolver& resolve);
 
-// Returns the entry of `members` that shares a peer URL with `member`, or null.
-const raftlog::Member* FindAt(const std::vector<raftlog::Member>& members,
-                              const raftlog::Member& member);
-
 // Returns the members in --initial-cluster. The entry for the local etcd has its advertised URLs
 // too, and is returned as `self`.
 etcd::Identity ConfiguredMembers(const node::Manifest& etcd);

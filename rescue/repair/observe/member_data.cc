@@ -5,6 +5,7 @@
 #include "rescue/advice/node/quota.h"
 #include "rescue/etcd/inspect/diagnosis.h"
 #include "rescue/etcd/inspect/startup_simulator.h"
+#include "rescue/etcd/mvcc/stable_read.h"
 #include "rescue/etcd/mvcc/usage.h"
 #include "rescue/repair/datadir/changing_files.h"
 #include "rescue/repair/datadir/node_etcd.h"
@@ -211,12 +212,12 @@ void AddUsage(const datadir::Target& target, const etcd::Findings& findings,
               std::optional<std::uint64_t> quota, causes::Data& data) {
   // It fails if etcd commits meanwhile, which it rarely does under the alarm.
   Result<etcd::Usage> usage;
-  for (int attempt = 0; attempt < kMinInspections; ++attempt) {
+  const auto measure = [&] {
     const auto file = target.data->Open(findings.backend_path);
     usage = file ? etcd::MeasureUsage(**file) : Fail(file.error());
-    if (usage) break;
-  }
-  if (!usage) return;
+    return usage.has_value();
+  };
+  if (!etcd::RetryRead(measure, kMinInspections)) return;
   data.usage = {etcd::DescribeSplit(*usage)};
   if (!usage->prefixes.empty()) data.usage.push_back(etcd::DescribeLargest(usage->prefixes));
   // The alarm shows that the quota is about the size of the database, if nothing else does. With

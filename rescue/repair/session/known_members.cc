@@ -5,7 +5,6 @@
 #include <climits>
 
 #include "rescue/advice/causes/names.h"
-#include "rescue/advice/node/address.h"
 
 namespace rescue::session {
 namespace {
@@ -17,13 +16,7 @@ MemberList MembersOfManifest(const node::Manifest& manifest) {
     self.name = manifest.name;
     self.peer_urls = manifest.initial_advertise_peer_urls;
   }
-  for (const std::string& entry : manifest.initial_cluster) {
-    const std::size_t equals = entry.find('=');
-    if (equals == std::string::npos) continue;
-    raftlog::Member& member = members.emplace_back();
-    member.name = entry.substr(0, equals);
-    member.peer_urls = {entry.substr(equals + 1)};
-  }
+  std::ranges::copy(manifest.initial_cluster, std::back_inserter(members));
   return members;
 }
 
@@ -46,7 +39,7 @@ std::set<std::string> MemberPeerUrls(const MemberList& members) {
 // A member need not have its pod's name, but the host of its peer URL starts with that name.
 bool IsNamed(const raftlog::Member& member, const std::string& name) {
   const auto is_on_host = [&](const std::string& url) {
-    const std::string host = node::HostOfUrl(url);
+    const std::string host = Url::Of(url).host;
     return host.substr(0, host.find('.')) == name;
   };
   return !name.empty() &&
@@ -81,9 +74,7 @@ std::optional<raftlog::Member> FindOwnMember(const MemberList& members, const Me
   const bool has_clue = !name.empty() || !clues.peer_urls.empty();
   for (raftlog::Member member : members) {
     const std::string& wanted = has_clue ? name : clues.host;
-    const bool has_url =
-        std::ranges::find_first_of(member.peer_urls, clues.peer_urls) != member.peer_urls.end();
-    if (!has_url && !IsNamed(member, wanted)) continue;
+    if (!HaveCommonUrl(member.peer_urls, clues.peer_urls) && !IsNamed(member, wanted)) continue;
     if (member.name.empty()) member.name = wanted;
     return member;
   }

@@ -29,7 +29,8 @@ TEST_CASE("AnEmptiedNodeKnowsTheMembersOfItsConfiguration") {
   node::Manifest& manifest = outcome.node.emplace().layout.etcd.emplace();
   manifest.name = "prod-3";
   CHECK(StrangersWarning(outcome).ends_with("none of its members (prod-0)"));
-  manifest.initial_cluster = {"prod-3=https://d:2380", "prod-0=https://a:2380"};
+  manifest.initial_cluster =
+      node::ParseInitialCluster({"prod-3=https://d:2380", "prod-0=https://a:2380"});
   CHECK(StrangersWarning(outcome).empty());
 }
 

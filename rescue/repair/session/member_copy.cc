@@ -38,11 +38,6 @@ etcd::Copy UnreadablePlace(std::string place, const Error& error) {
 // Talos keeps only its configuration in STATE.
 bool MayHoldEtcd(const disk::FoundDisk& disk) { return disk.partition != "STATE"; }
 
-bool IsSameMember(const raftlog::Member& a, const raftlog::Member& b) {
-  return (a.id != 0 && a.id == b.id) ||
-         std::ranges::find_first_of(a.peer_urls, b.peer_urls) != a.peer_urls.end();
-}
-
 bool MayBeOneCluster(const MemberCopy& a, const MemberCopy& b) {
   // Without a WAL there is no ID. A node's configuration may name members that are long gone.
   const std::uint64_t id = a.data.cluster_id;

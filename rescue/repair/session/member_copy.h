@@ -23,7 +23,6 @@ etcd::Copy UnreadablePlace(std::string place, const Error& error);
 // False for a partition that is known to serve another purpose, even while it is locked.
 bool MayHoldEtcd(const disk::FoundDisk& disk);
 
-bool IsSameMember(const raftlog::Member& a, const raftlog::Member& b);
 // False only if the two are known to belong to different clusters.
 bool MayBeOneCluster(const MemberCopy& a, const MemberCopy& b);
 

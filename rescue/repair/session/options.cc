@@ -1,7 +1,5 @@
 #include "rescue/repair/session/options.h"
 
-#include <charconv>
-
 #include "rescue/etcd/inspect/identity.h"
 
 namespace rescue::session {
@@ -301,7 +299,7 @@ Result<std::vector<std::string>> ParsePeerUrls(std::string_view text) {
   }
   if (urls.empty()) return urls;
   for (const auto& url : urls) {
-    if (!etcd::IsLoopback(url)) continue;
+    if (!IsLoopback(url)) continue;
     return Fail(ErrorKind::kUsage, "bad-peer-url",
                 fmt::format("invalid peer URL {}: other machines cannot reach a loopback address",
                             Printable(url, 200)),
@@ -311,16 +309,14 @@ Result<std::vector<std::string>> ParsePeerUrls(std::string_view text) {
 }
 
 Result<std::uint64_t> ParseBump(std::string_view text) {
-  std::uint64_t bump = 0;
-  if (text.empty()) return bump;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), bump);
-  if (error != std::errc() || end != text.data() + text.size() || bump > kLargestBump) {
+  const auto bump = ParseInteger(text.empty() ? "0" : text);
+  if (!bump || *bump > kLargestBump) {
     return Fail(ErrorKind::kUsage, "bad-bump",
                 fmt::format("invalid revision bump {}: must be a whole number up to {}",
                             Printable(text, 40), kLargestBump),
                 "use a value such as 1000000000");
   }
-  return bump;
+  return *bump;
 }
 
 }  // namespace rescue::session

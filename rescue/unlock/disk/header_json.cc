@@ -4,8 +4,6 @@
 
 #include <strings.h>
 
-#include <charconv>
-
 #include "rescue/common/base/json.h"
 #include "rescue/unlock/disk/luks2.h"
 
@@ -46,11 +44,9 @@ struct Decimal {
 };
 
 std::optional<std::uint64_t> ParseDecimal(std::string_view text) {
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
+  const auto number = ParseInteger(text);
   // Only what this number is written as: no sign, no zeros in front.
-  if (error != std::errc() || std::to_string(number) != text) return std::nullopt;
-  return number;
+  return number && std::to_string(*number) == text ? number : std::nullopt;
 }
 
 bool Take(const Json& value, const Json** place) {

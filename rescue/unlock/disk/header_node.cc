@@ -12,7 +12,12 @@ constexpr std::string_view kFormats = "the node would treat the disk as new and 
 // ConstellationStateDiskTokenIsInitialized).
 std::string TokenObjection(const Header& header) {
   const auto zero = std::ranges::find(header.tokens, 0, &Token::number);
-  if (zero == header.tokens.end()) return fmt::format("LUKS2 token 0 is missing, so {}", kFormats);
+  if (zero == header.tokens.end()) {
+    return fmt::format(
+        "LUKS2 token 0 is missing, so {}, unless its release of Constellation is older than 2.10, "
+        "which needs no token",
+        kFormats);
+  }
   if (!zero->initialized.has_value()) {
     return fmt::format(
         "LUKS2 token 0 of type \"{}\" does not record whether the disk is initialised, so {}",
@@ -81,6 +86,11 @@ bool IsInitialized(const Header& header) { return TokenObjection(header).empty()
 std::vector<std::string> NodeObjections(const Header& header) {
   std::vector<std::string> objections;
   if (auto token = TokenObjection(header); !token.empty()) objections.push_back(std::move(token));
+  if (!compat::Contains(UsableKeySlots(header), 0, &KeySlot::number)) {
+    objections.emplace_back(
+        "the node would fail to boot, because it tries only LUKS2 key slot 0, which has no key for "
+        "this disk");
+  }
   AddUnknownFields(header, objections);
   AddRefusedValues(header, objections);
   return objections;

@@ -1,5 +1,4 @@
 #include <cctype>
-#include <charconv>
 
 #include "rescue/common/base/json.h"
 #include "rescue/unlock/disk/lvm.h"
@@ -43,12 +42,9 @@ std::expected<json, std::string> ParseLvmText(std::string_view text) {
     if (const std::string word = WordAt(text, at); at > start) {
       if (!std::string_view("{[:").contains(same.back())) same += ',';
       // Whole numbers. Others, and what is less than zero, are in no place that is read: as text.
-      std::uint64_t number = 0;
-      const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), number);
-      const bool is_number =
-          is_value && c != '"' && error == std::errc() && end == word.data() + word.size();
-      same += is_number ? std::to_string(number)
-                        : json(word).dump(-1, ' ', true, json::error_handler_t::replace);
+      const auto number = is_value && c != '"' ? ParseInteger(word) : std::nullopt;
+      same += number ? std::to_string(*number)
+                     : json(word).dump(-1, ' ', true, json::error_handler_t::replace);
       continue;
     }
     ++at;
