@@ -26,11 +26,10 @@ void AdmitEmptiedDisks(std::vector<disk::FoundDisk>& disks) {
 }
 
 Result<secret::Secret> DiskAccess::ReadSecret() {
-  if (!secret_) secret_ = common_.disk->secret();
-  if (*secret_) return secret::CopyOf(**secret_);
+  auto secret = secret_.Read();
   // Whatever the reason is, such as a missing file, the disk stays locked.
-  secret_->error().kind = ErrorKind::kCannotUnlock;
-  return Fail(secret_->error());
+  if (!secret) secret.error().kind = ErrorKind::kCannotUnlock;
+  return secret;
 }
 
 session::Request DiskAccess::MakeRequest(const Place& place) {
@@ -45,7 +44,6 @@ session::Request DiskAccess::MakeRequest(const Place& place) {
   disk.consent_uuid = place.luks_uuid;
   disk.compares_attached = false;           // The situation has that comparison.
   request.change.shows_preparation = true;  // in the confirmation
-  if (!disk.secret) return request;
   disk.secret = [this, path = place.disk] {
     tried_.insert(path);
     return ReadSecret();
@@ -59,8 +57,8 @@ std::vector<Examined> DiskAccess::Examine(const std::vector<Place>& places,
   std::vector<Examined> all = guide::Examine(
       places, [this](const Place& place) { return MakeRequest(place); }, observer, backups);
   for (Examined& own : all) {
-    const bool is_its_secret = tried_.contains(own.place.disk) && secret_ && *secret_;
-    FindIgnoredDisks(own, all, is_its_secret ? &**secret_ : nullptr, *common_.disk->unlocked);
+    FindIgnoredDisks(own, all, tried_.contains(own.place.disk) ? secret_.get() : nullptr,
+                     *common_.disk->unlocked);
   }
   return all;
 }

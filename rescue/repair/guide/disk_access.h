@@ -2,6 +2,7 @@
 #pragma once
 
 #include "rescue/repair/guide/examine.h"
+#include "rescue/repair/session/secret_source.h"
 
 namespace rescue::guide {
 
@@ -11,8 +12,10 @@ void AdmitEmptiedDisks(std::vector<disk::FoundDisk>& disks);
 class DiskAccess {
  public:
   // `common` has what every run shares, including the secret and the cache of keys in its `disk`.
-  // The secret is read at most once, because a TPM releases it once and counts each wrong PIN.
-  explicit DiskAccess(session::Request common) : common_(std::move(common)) {}
+  // `disks` is as in SharedSecret.
+  explicit DiskAccess(session::Request common, std::vector<std::string> disks = {})
+      : common_(std::move(common)),
+        secret_(std::exchange(common_.disk->secret, nullptr), std::move(disks)) {}
   DiskAccess(const DiskAccess&) = delete;
   DiskAccess& operator=(const DiskAccess&) = delete;
 
@@ -29,7 +32,7 @@ class DiskAccess {
 
  private:
   session::Request common_;
-  std::optional<Result<secret::Secret>> secret_;
+  session::SharedSecret secret_;
   std::set<std::string> tried_;  // the disks that needed the secret, because no key was cached
 };
 

@@ -83,6 +83,11 @@ BootSafety JudgeBoot(const BootQuestion& question) {
     safety.because.emplace_back("the disk is checked again after the rescue has prepared it");
     return safety;
   }
+  if (safety.because.empty() && question.key_slot > 0) {
+    safety.because.push_back(fmt::format(
+        "the secret opens key slot {}, but the node tries only key slot 0", question.key_slot));
+    return safety;
+  }
   safety.answer = safety.because.empty() ? BootSafety::Answer::kYes : BootSafety::Answer::kNo;
   return safety;
 }

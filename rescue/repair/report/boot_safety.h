@@ -33,6 +33,7 @@ struct BootQuestion {
   BootSafety::Basis basis = BootSafety::Basis::kHeader;
   std::string damage;  // of the disk, with which no machine starts
   // The rest only from BootSafety::Basis::kVolume on.
+  int key_slot = 0;         // the one that the secret has opened
   std::string file_system;  // "" when none is recognised
   const node::Layout* layout = nullptr;
   const node::NodeState* node_state = nullptr;

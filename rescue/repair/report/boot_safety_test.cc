@@ -45,6 +45,7 @@ struct Good {
     digest.hash = "sha256";
     digest.salt = "AAAA";
     digest.digest = "AAAA";
+    digest.key_slots = digest.segments = {0};
     header.digests = {digest};
     header.tokens = {{0, std::string(disk::kStateTokenType), {}, true}};
     layout.host = node::testing::UsualNode("constellation");
@@ -84,6 +85,11 @@ TEST_CASE("EachConditionAloneMakesItUnsafe") {
   SECTION("no token, but Constellation's layout") {
     good.header.tokens.clear();
     CHECK_THAT(good.Why(), ContainsSubstring("token 0 is missing"));
+    CHECK_THAT(good.Why(), ContainsSubstring("older than 2.10"));
+  }
+  SECTION("the key is in another slot") {
+    good.header.key_slots[0].number = good.header.digests[0].key_slots[0] = 1;
+    CHECK_THAT(good.Why(), ContainsSubstring("tries only LUKS2 key slot 0"));
   }
   SECTION("header") {
     good.header.foreign_fields = {"config.surprise"};
@@ -110,6 +116,12 @@ TEST_CASE("EachConditionAloneMakesItUnsafe") {
     good.question.unfinished_journal = "var/lib/etcd.etcd-rescue";
     CHECK_THAT(good.Why(), ContainsSubstring("interrupted"));
   }
+}
+
+TEST_CASE("ASecretForAnotherKeySlotDoesNotShowThatTheNodeCanUnlockTheDisk") {
+  Good good;
+  good.question.key_slot = 1;
+  CHECK(JudgeBoot(good.question).answer == Answer::kNotJudged);
 }
 
 TEST_CASE("AWorkersDiskBootsAllTheSame") {

@@ -90,14 +90,19 @@ bool HasOnly(const json& params, std::initializer_list<std::string_view> names) 
   return known == params.size();
 }
 
-// Reads the secret that a call brought, as often as its work asks.
-std::function<Result<secret::Secret>()> Giver(SecretBytes text, bool passphrase, bool seals) {
-  return [text = std::make_shared<const SecretBytes>(std::move(text)), passphrase,
-          seals]() -> Result<secret::Secret> {
+// Reads the secret that a call brought. Unless it is to be sealed, the first use wipes its text.
+session::SharedSecret::Reader Giver(SecretBytes text, bool passphrase, const unattended::Job& job) {
+  session::SharedSecret::Reader parse =
+      [text = std::make_shared<const SecretBytes>(std::move(text)), passphrase,
+       seals = job.seal.has_value()]() -> Result<secret::Secret> {
     SecretBytes copy = SecretBytes::CopyOf(text->Reveal());
     if (passphrase) return secret::Secret(secret::Passphrase{std::move(copy)});
     return seals ? secret::ParseSecret(std::move(copy)) : secret::ParseAnySecret(std::move(copy));
   };
+  if (job.seal) return parse;
+  return std::bind_front(
+      &session::SharedSecret::Read,
+      std::make_shared<session::SharedSecret>(std::move(parse), job.request.disk->selectors()));
 }
 
 unattended::JobEnd Failed(const Error& error) {
@@ -349,11 +354,13 @@ std::expected<Service::Work, RpcError> Service::Prepare(Call& call, bool is_retr
   // A TPM gives its secret once in each boot. What came with a call opens nothing for others.
   if (unlocks || !call.secret) disk.unlocked = &unlocked_;
   if (call.secret) {
-    disk.secret = Giver(*std::move(call.secret), secret_is == "passphrase", job->seal.has_value());
+    disk.secret = Giver(*std::move(call.secret), secret_is == "passphrase", *job);
   } else {
     disk.secret = [this] { return hooks_.secret(asked_); };
   }
   if (disk.use_token) disk.secret = {};
+  // These calls mount every attached disk, so a master secret is replaced with its keys first.
+  const bool reads_secret_first = call.secret && (examines || has_proposal);
   disk.may_be_emptied = unlocks;  // a later call may restore a backup
   disk.compares_attached = true;
   request.cancelled = [this] { return phase_ == Phase::kCancelled; };
@@ -365,8 +372,9 @@ std::expected<Service::Work, RpcError> Service::Prepare(Call& call, bool is_retr
            "ends";
   };
   request.change.recommend = method->command == Command::kPlan && !call.params.contains("strategy");
-  return Work([this, job = *std::move(job), examines,
+  return Work([this, job = *std::move(job), examines, reads_secret_first,
                is_job = call.method == "run"](session::Observer& observer) {
+    if (reads_secret_first) (void)job.request.disk->secret();
     if (examines) return Examine(job.request, observer);
     return is_job ? DoJob(job, observer) : Do(job.request, observer);
   });

@@ -3,6 +3,7 @@
 #include "rescue/common/base/rescue_image.h"
 #include "rescue/repair/session/choose_disk.h"
 #include "rescue/unlock/disk/tree.h"
+#include "rescue/unlock/secret/node_keys.h"
 
 namespace rescue::session {
 namespace {
@@ -80,11 +81,19 @@ std::optional<std::uint64_t> CountMostWrites(const etcd::Comparison& comparison)
   return sum;
 }
 
+bool IsFromMasterSecret(const secret::Secret* secret) {
+  return secret != nullptr && std::holds_alternative<secret::DerivedKeys>(*secret);
+}
+
 // Returns the disks that may have etcd data, other than `own` and those on which it lies.
-Result<std::vector<disk::FoundDisk>> FindOtherDisks(const disk::FoundDisk& own) {
+Result<std::vector<disk::FoundDisk>> FindOtherDisks(const disk::FoundDisk& own,
+                                                    bool is_constellation) {
   ASSIGN_OR_RETURN(auto disks, disk::FindDisks());
   std::erase_if(disks, [&](const disk::FoundDisk& disk) {
-    return disk::LiesOn(own, disk.path) || !MayHoldEtcd(disk);
+    // The host chooses the disks. Beside Constellation's, one is mounted only if its key opens it.
+    // Unlocking a volume of Talos would first mount the partition beside it.
+    const bool is_foreign = disk.luks_uuid.empty() || secret::IsTalosVolume(disk.partition);
+    return disk::LiesOn(own, disk.path) || !MayHoldEtcd(disk) || (is_constellation && is_foreign);
   });
   // A file system that cannot be mounted is not known to be a node's.
   (void)FindEtcds(disks, [](const disk::FoundDisk& disk) {
@@ -179,41 +188,36 @@ std::optional<Ignored> JudgeUnreadDisk(const disk::FoundDisk& own, const disk::F
   if (own.has_state_token != other.has_state_token || IsOnSameDrive(own, other))
     return Ignored::kNoMember;
   // Constellation derives the keys of all disks of a cluster from one master secret.
-  const bool is_master_secret =
-      secret != nullptr && std::holds_alternative<secret::MasterSecret>(*secret);
-  if (own.has_state_token && is_master_secret && error.code == "wrong-secret")
+  if (own.has_state_token && IsFromMasterSecret(secret) && error.code == "wrong-secret")
     cache.NoteOtherCluster(own.luks_uuid, other.luks_uuid);
   if (cache.IsOtherCluster(own.luks_uuid, other.luks_uuid)) return Ignored::kOtherCluster;
   return std::nullopt;
 }
 
 AttachedDisks::AttachedDisks(const Context& context)
-    : context_(context), request_(context.request) {
+    : context_(context),
+      request_(context.request),
+      secret_(request_.disk->secret, request_.disk->selectors()) {
   DiskRequest& disk = *request_.disk;
   if (!disk.compares_attached.has_value()) disk.compares_attached = host::IsAppliance();
   if (!*disk.compares_attached) return;
   if (disk.unlocked == nullptr) disk.unlocked = &keys_;
-  if (disk.secret) disk.secret = [this] { return ReadSecretOnce(); };
-}
-
-// A prompt is not repeated for each disk, and a TPM releases its secret once.
-Result<secret::Secret> AttachedDisks::ReadSecretOnce() {
-  if (!secret_) secret_ = context_.request.disk->secret();
-  if (*secret_) return secret::CopyOf(**secret_);
-  return Fail(secret_->error());
+  if (disk.secret) disk.secret = [this] { return secret_.Read(); };
 }
 
 Status AttachedDisks::Compare(const disk::FoundDisk& own, std::vector<std::string>& warnings) {
   const bool plans = NeedsPlan(request_.command);
   // An interface that keeps keys may plan later, when the secret is no longer available.
-  const bool keeps_keys = context_.request.disk->unlocked != nullptr && secret_.has_value();
+  const secret::Secret* const own_secret = secret_.get();
+  const bool keeps_keys = context_.request.disk->unlocked != nullptr && own_secret != nullptr;
   // An image file is not attached, and has nothing to do with this machine's disks.
   if (!*request_.disk->compares_attached || !(plans || keeps_keys) || IsImageFile(own)) {
-    secret_.reset();
+    secret_ = {nullptr, {}};
     return {};
   }
-  const secret::Secret* const own_secret = secret_ && *secret_ ? &**secret_ : nullptr;
-  ASSIGN_OR_RETURN(const auto others, FindOtherDisks(own));
+  // Constellation's releases before 2.10 write no token.
+  const bool is_constellation = own.has_state_token || IsFromMasterSecret(own_secret);
+  ASSIGN_OR_RETURN(const auto others, FindOtherDisks(own, is_constellation));
   for (const disk::FoundDisk& other : others) ReadOtherDisk(own, other, own_secret, warnings);
   const bool is_compared = plans && !copies_.others.empty();
   if (is_compared) {
@@ -222,7 +226,7 @@ Status AttachedDisks::Compare(const disk::FoundDisk& own, std::vector<std::strin
     // If the disk itself cannot be read, the run goes on to report why.
     copies_.own = InspectDisk(std::move(inspection)).value_or(std::vector<MemberCopy>());
   }
-  secret_.reset();
+  secret_ = {nullptr, {}};
   RETURN_IF_ERROR(CheckNotCancelled(context_));
   return is_compared && !RestoresBackup(request_) ? Judge(std::nullopt) : Status();
 }

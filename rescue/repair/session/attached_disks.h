@@ -5,6 +5,7 @@
 #include "rescue/common/base/base.h"
 #include "rescue/repair/session/context.h"
 #include "rescue/repair/session/member_copy.h"
+#include "rescue/repair/session/secret_source.h"
 
 namespace rescue::session {
 
@@ -46,7 +47,7 @@ class AttachedDisks {
 
   // How to unlock the run's own disk. The secret is read once for all disks.
   const DiskRequest& unlocking() const { return *request_.disk; }
-  // Reads the disks one after the other, and then wipes the secret. `own` is unlocked, but not open.
+  // Reads the disks one after the other, and then wipes their keys. `own` is unlocked, but not open.
   // Errors: those of RefuseLosses, unless a backup is restored.
   Status Compare(const disk::FoundDisk& own, std::vector<std::string>& warnings);
   // States the losses in the finished plan. A backup is judged only here, once its revision is known.
@@ -54,7 +55,6 @@ class AttachedDisks {
   void AddLossesTo(etcd::Plan& plan) const { StateLosses(losses_, plan); }
 
  private:
-  Result<secret::Secret> ReadSecretOnce();
   void ReadOtherDisk(const disk::FoundDisk& own, const disk::FoundDisk& other,
                      const secret::Secret* own_secret, std::vector<std::string>& warnings);
   Status Judge(const std::optional<backup::Moment>& backup);
@@ -62,7 +62,7 @@ class AttachedDisks {
   const Context context_;
   Request request_;
   disk::UnlockCache keys_;  // if the interface keeps none
-  std::optional<Result<secret::Secret>> secret_;
+  SharedSecret secret_;
   AttachedCopies copies_;
   std::vector<GivenUp> losses_;
 };

@@ -94,7 +94,7 @@ TEST_CASE("OnlyProofLetsALockedDiskBeIgnored") {
   disk::FoundDisk other = state_disk("other");
   const Error locked(ErrorKind::kCannotUnlock, "wrong-secret", "");
   const secret::Secret passphrase = secret::Passphrase{};
-  const secret::Secret master = secret::MasterSecret{};
+  const secret::Secret master = secret::DerivedKeys{};
   disk::UnlockCache cache;
   CHECK_FALSE(JudgeUnreadDisk(own, other, locked, &passphrase, cache));
   CHECK(JudgeUnreadDisk(own, other, locked, &master, cache) == Ignored::kOtherCluster);

@@ -146,10 +146,10 @@ Result<FoundDisk> Choose(std::vector<FoundDisk> disks, const Status& looked, boo
   return chosen;
 }
 
-// Whether a disk with Constellation's token will be chosen, so that no other needs to be opened.
-bool HasToken(const std::vector<FoundDisk>& disks, const std::string& uuid) {
+// Whether an encrypted disk will be chosen, so that no other needs to be mounted.
+bool ChoosesEncrypted(const std::vector<FoundDisk>& disks, const std::string& uuid) {
   return std::ranges::any_of(disks, [&](const FoundDisk& disk) {
-    return disk.is_candidate && disk.has_state_token && (uuid.empty() || disk::HasUuid(disk, uuid));
+    return disk.is_candidate && (uuid.empty() ? disk.has_state_token : disk::HasUuid(disk, uuid));
   });
 }
 
@@ -272,7 +272,8 @@ Result<std::vector<FoundDisk>> ChooseDisks(const std::vector<std::string>& selec
   const bool named = !selectors.empty() && !selectors.front().empty();
   ASSIGN_OR_RETURN(auto disks, DisksFor(selectors));
   if (named && disks.size() == 1) return disks;
-  const Status looked = HasToken(disks, preference.uuid) ? Status() : FindEtcds(disks, OpenPlain);
+  const Status looked =
+      ChoosesEncrypted(disks, preference.uuid) ? Status() : FindEtcds(disks, OpenPlain);
   auto likely = disk::LikelyDisks(disks);
   const bool closed = std::ranges::all_of(likely, [](const FoundDisk& disk) {
     return disk.inside.kind == ContentKind::kLuks2 && !disk.has_state_token;

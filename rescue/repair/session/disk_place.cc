@@ -33,8 +33,7 @@ DiskPreference PreferenceOf(const Request& request) {
 // A disk that is not there yet is waited for as long as the request allows; one too many is not.
 Result<std::vector<disk::FoundDisk>> FindInTime(const DiskRequest& request,
                                                 const DiskPreference& preference) {
-  std::vector<std::string> selectors = request.more;
-  selectors.insert(selectors.begin(), request.name);
+  const std::vector<std::string> selectors = request.selectors();
   if (request.wait.count() == 0) return ChooseDisks(selectors, preference);
   const auto deadline = std::chrono::steady_clock::now() + request.wait;
   disk::DiskArrivals arrivals;
@@ -372,7 +371,8 @@ Status Disk::AskItsNode() {
   const node::Layout alone = target_.node->layout;
   const bool is_known =
       alone.etcd || !alone.host.kind->signs.front().empty() || !alone.host.kind->places.empty();
-  if (is_known) return {};
+  // Constellation keeps a node's configuration on the state disk.
+  if (is_known || found_.has_state_token) return {};
   // Both may lie on one disk, which is opened by one at a time.
   RETURN_IF_ERROR(CloseVolume(/*will_reopen=*/true));
   beside_ = LookBeside(found_, alone);
@@ -396,6 +396,7 @@ BootQuestion Disk::AskBoot(BootSafety::Basis basis) const {
   question.header = header();
   question.profile = asked().policy.profile;
   question.basis = basis;
+  question.key_slot = facts_->key_slot;
   question.damage = found_.damage;
   question.unfinished_journal = Unfinished();
   question.failed_probe = volume_->failed_probe();

@@ -80,6 +80,12 @@ struct DiskRequest {
   // is accepted (attached_disks.h). If it is not set, that is done only in the rescue image, because
   // elsewhere a disk that was not named may belong to the machine itself.
   std::optional<bool> compares_attached;
+
+  std::vector<std::string> selectors() const {
+    std::vector<std::string> all = more;
+    all.insert(all.begin(), name);
+    return all;
+  }
 };
 
 // The newest findings for each data directory. Runs that share this read the data only once, as long

@@ -21,7 +21,35 @@ Result<secret::Secret> FromTpm(const SecretFrom& from, std::optional<PinTries>& 
   return secret::Obtain("tpm", sources);
 }
 
+Result<secret::Secret> ReplaceMasterSecret(secret::Secret given,
+                                           const std::vector<std::string>& named) {
+  const auto* const master = std::get_if<secret::MasterSecret>(&given);
+  if (master == nullptr) return given;
+  // This reads only headers. A disk that cannot be read here cannot be unlocked either.
+  auto disks = disk::FindDisks().value_or(std::vector<disk::FoundDisk>());
+  for (const std::string& name : named) {
+    const auto one = disk::ExamineDisk(name);
+    auto volumes = one ? disk::FindVolumesOn({*one}) : Fail(one.error());
+    if (volumes) std::ranges::move(*volumes, std::back_inserter(disks));
+  }
+  auto keys = std::make_shared<std::map<std::string, secret::DiskKey>>();
+  for (const disk::FoundDisk& disk : disks) {
+    if (!ParseUuid(disk.luks_uuid)) continue;
+    ASSIGN_OR_RETURN((*keys)[disk.luks_uuid], secret::DeriveDiskKey(*master, disk.luks_uuid));
+  }
+  return secret::DerivedKeys{std::move(keys)};
+}
+
 }  // namespace
+
+Result<secret::Secret> SharedSecret::Read() {
+  if (const Reader read = std::exchange(read_, nullptr)) {
+    auto given = read();
+    secret_ = given ? ReplaceMasterSecret(*std::move(given), disks_) : std::move(given);
+  }
+  if (secret_) return secret::CopyOf(*secret_);
+  return Fail(secret_.error());
+}
 
 Result<secret::Secret> ReadSecret(const SecretFrom& from, std::optional<PinTries>& tries,
                                   secret::SecretSources sources) {

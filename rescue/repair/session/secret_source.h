@@ -39,4 +39,25 @@ Result<std::string> FindSealedSecret();
 // For runs that count on what unlocking gave before (UnlockCache): error kCannotUnlock "no-secret".
 Result<secret::Secret> NoSecretKept();
 
+// The secret of a task that unlocks several disks. It is read once, because a TPM releases it once
+// and a prompt is not repeated. A master secret is at once replaced with the keys of the attached
+// disks, so it is not held while a file system is mounted.
+class SharedSecret {
+ public:
+  using Reader = std::function<Result<secret::Secret>()>;
+
+  // `read` is destroyed after its use. `disks` names further disks, which may be image files.
+  SharedSecret(Reader read, std::vector<std::string> disks)
+      : read_(std::move(read)), disks_(std::move(disks)) {}
+
+  Result<secret::Secret> Read();
+  // Returns null unless the secret has been read.
+  const secret::Secret* get() const { return secret_ ? &*secret_ : nullptr; }
+
+ private:
+  Reader read_;
+  std::vector<std::string> disks_;
+  Result<secret::Secret> secret_ = NoSecretKept();
+};
+
 }  // namespace rescue::session

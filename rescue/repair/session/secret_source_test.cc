@@ -100,5 +100,21 @@ TEST_CASE("ATypedSecretCanBeReadForEachOfSeveralDisks") {
   for (int disk = 0; disk < 2; ++disk) CHECK(ReadSecret(from, tries));
 }
 
+TEST_CASE("ASharedMasterSecretIsReadOnceAndNotKept") {
+  auto source = std::make_shared<int>(0);
+  const std::weak_ptr<int> watched = source;
+  SharedSecret shared([source = std::move(source)] { return secret::testing::SomeMaster(); }, {});
+  CHECK(shared.get() == nullptr);
+  for (int disk = 0; disk < 2; ++disk) {
+    const auto read = shared.Read();
+    REQUIRE(read);
+    CHECK(std::holds_alternative<secret::DerivedKeys>(*read));
+    CHECK(watched.expired());
+    const auto key = secret::KeyFor(*read, "00000000-0000-4000-8000-000000000000");
+    REQUIRE_FALSE(key);
+    CHECK(key.error().code == "no-secret");
+  }
+}
+
 }  // namespace
 }  // namespace rescue::session

@@ -2,6 +2,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 
+#include "rescue/unlock/secret/parse.h"
 #include "tests/support/fixtures.h"
 
 namespace rescue::secret {

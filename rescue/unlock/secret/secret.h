@@ -36,24 +36,13 @@ struct Passphrase {
   SecretBytes file = {};  // all that was given, if `bytes` is only its first line
 };
 
-using Secret = std::variant<MasterSecret, DiskKey, Passphrase>;
+// The keys of some disks, by their LUKS UUIDs. They replace a master secret, which is then wiped.
+struct DerivedKeys {
+  std::shared_ptr<const std::map<std::string, DiskKey>> by_uuid;
+};
+
+using Secret = std::variant<MasterSecret, DiskKey, Passphrase, DerivedKeys>;
 Secret CopyOf(const Secret& secret);
-
-// Reads a secret as people have it:
-//   {"key": "<base64>", "salt": "<base64>"}            the master secret file
-//   kms://cluster-kms?key=<base64url>&salt=<base64url> Constellation's URI (EncodeToURI)
-//   64 hexadecimal digits, or base64 of 32 bytes       a disk key
-// Base64 is taken in both alphabets, padded or not. What saving and pasting add is dropped: UTF-16,
-// marks, white space and line breaks inside values, JSON's escapes. Errors: kCannotUnlock,
-// "bad-secret".
-Result<Secret> ParseSecret(SecretBytes text);
-
-// The first line of a text, whatever saved it: a passphrase, a PIN.
-SecretBytes FirstLine(SecretBytes text);
-
-// The same; a text that is none of these is taken for a passphrase, which ends with its line, and
-// that of a disk key is kept beside it. So is the whole text, because it may be a key file.
-Result<Secret> ParseAnySecret(SecretBytes text);
 
 // HKDF with SHA-256 (RFC 5869) and an output of 32 bytes. Nothing when OpenSSL has none (a broken or
 // restricted installation).

@@ -3,6 +3,7 @@
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/matchers/catch_matchers_string.hpp>
 
+#include "rescue/unlock/secret/parse.h"
 #include "tests/support/fixtures.h"
 
 namespace rescue::secret {

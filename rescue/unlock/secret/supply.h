@@ -4,8 +4,8 @@
 
 #include "rescue/common/base/base.h"
 #include "rescue/common/base/secret_bytes.h"
+#include "rescue/unlock/secret/parse.h"
 #include "rescue/unlock/secret/prompt.h"
-#include "rescue/unlock/secret/secret.h"
 #include "rescue/unlock/secret/tpm.h"
 
 namespace rescue::secret {

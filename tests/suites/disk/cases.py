@@ -11,6 +11,7 @@ import subprocess
 import automation
 import closing
 import cloud_disks
+import foreign_disks
 import full_disks
 import interrupted
 import keys
@@ -501,6 +502,7 @@ CASES = {
     "automation-refusals": automation.refusals,
     "automation-jobs": automation.jobs,
     "automation-emptied-disks": automation.emptied_disks,
+    "foreign-disks-are-not-mounted": foreign_disks.never_mounted,
     "automation-by-a-script": automation.run_from_a_script,
     "automation-by-the-protocol": protocol.plan_approve_run_report,
     "failing-calls": interrupted.failing_calls,

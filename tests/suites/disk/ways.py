@@ -174,7 +174,7 @@ clean() { umount -q /run/x; dmsetup remove_all; losetup -D; }
 def reasons_have_their_way():
     with open(os.path.join(HERE, "../../../rescue/manual/errors.md")) as file:
         section = file.read().split("\n## Rejected disks\n")[1].split("\n## What can be accepted")[0]
-    reasons = set(re.findall(r"^- `([a-z0-9-]+)`:", section, re.M))
+    reasons = set(re.findall(r"`([a-z0-9-]+)`[,:]", section))
     followed = {*LVM, *ARRAYS, *FILES, *LUKS, *RESTORED}
     check(reasons == followed, "reasons that are on one side only: %s" % (reasons ^ followed))
 

@@ -4,7 +4,7 @@
 // plainest form; what it refuses is not quoted in the error.
 #include <iterator>
 
-#include "rescue/unlock/secret/secret.h"
+#include "rescue/unlock/secret/parse.h"
 #include "tests/suites/fuzz/fuzz.h"
 
 namespace rescue::secret {
