@@ -127,7 +127,8 @@ Result<secret::Secret> Engine::Read(const SecretFrom& from) {
   return secret;
 }
 
-guide::DiskAccess Engine::AccessWith(const SecretFrom* secret) {
+guide::DiskAccess Engine::AccessWith(std::optional<SecretFrom> secret,
+                                     const std::vector<Place>& places) {
   session::Request request;
   request.live = live_;
   request.kept_findings = findings_;
@@ -135,20 +136,29 @@ guide::DiskAccess Engine::AccessWith(const SecretFrom* secret) {
   session::DiskRequest& disk = request.disk.emplace();
   disk.unlocked = &unlocked_;
   disk.secret = session::NoSecretKept;
-  if (secret != nullptr) disk.secret = [this, secret] { return Read(*secret); };
-  return guide::DiskAccess(std::move(request));
+  if (secret) {
+    disk.secret = [this, from = std::make_shared<SecretFrom>(*std::move(secret))] {
+      return Read(*from);
+    };
+  }
+  std::vector<std::string> disks;
+  std::ranges::transform(places, std::back_inserter(disks), &Place::disk);
+  return guide::DiskAccess(std::move(request), std::move(disks));
 }
 
-Status Engine::Do(const ExamineTask& task, session::Observer& observer) {
+Status Engine::Do(ExamineTask& task, session::Observer& observer) {
   if (task.replaces_keys) unlocked_.Clear();
   has_several_places_ = task.places.size() > 1;
-  finished_.examined = AccessWith(task.secret ? &*task.secret : nullptr)
-                           .Examine(task.places, task.backups, observer);
+  const bool was_typed = task.secret && !task.secret->typed.empty();
+  guide::DiskAccess access = AccessWith(std::move(task.secret), task.places);
+  // This wipes the typed text before a disk is mounted. An error is reported for each disk.
+  if (was_typed) (void)access.ReadSecret();
+  finished_.examined = access.Examine(task.places, task.backups, observer);
   return {};
 }
 
-Status Engine::Do(const RunTask& task, session::Observer& observer) {
-  guide::DiskAccess access = AccessWith(task.secret ? &*task.secret : nullptr);
+Status Engine::Do(RunTask& task, session::Observer& observer) {
+  guide::DiskAccess access = AccessWith(std::move(task.secret), {task.place});
   session::Request request = access.MakeRequest(task.place);
   request.reads_keys = has_several_places_;
   request.command = task.command;
@@ -156,14 +166,17 @@ Status Engine::Do(const RunTask& task, session::Observer& observer) {
 }
 
 Status Engine::Do(const SealTask& task, session::Observer& observer) {
-  guide::DiskAccess access = AccessWith(&task.secret);
-  ASSIGN_OR_RETURN(const secret::Secret secret, access.ReadSecret());
+  auto read = Read(task.secret);
+  if (!read) read.error().kind = ErrorKind::kCannotUnlock;
+  ASSIGN_OR_RETURN(const secret::Secret secret, std::move(read));
+  guide::DiskAccess access = AccessWith(std::nullopt, {});
   const auto* const passphrase = std::get_if<secret::Passphrase>(&secret);
   if (passphrase != nullptr && passphrase->instead) return Fail(*passphrase->instead);
   // A mistyped secret would otherwise be noticed only in the outage.
   Status unlocks;
   for (const Place& place : task.disks) {
     session::Request request = access.MakeRequest(place);
+    request.disk->secret = [&] { return secret::CopyOf(secret); };
     request.disk->unlocked = nullptr;
     request.command = session::Command::kReadOnlyTask;
     request.look = [](const datadir::Target&) {

@@ -100,11 +100,11 @@ class Engine {
 
  private:
   Status Do(const FindTask& task, session::Observer& observer);
-  Status Do(const ExamineTask& task, session::Observer& observer);
-  Status Do(const RunTask& task, session::Observer& observer);
+  Status Do(ExamineTask& task, session::Observer& observer);
+  Status Do(RunTask& task, session::Observer& observer);
   Status Do(const SealTask& task, session::Observer& observer);
   Status Do(const SaveTask& task, session::Observer& observer);
-  guide::DiskAccess AccessWith(const SecretFrom* secret);
+  guide::DiskAccess AccessWith(std::optional<SecretFrom> secret, const std::vector<Place>& places);
   Result<secret::Secret> Read(const SecretFrom& from);
 
   const session::LiveNode* live_;

@@ -124,6 +124,22 @@ TEST_CASE("AWrongAnswerThatMayBeASecretIsNotShown") {
   CHECK_FALSE(console.Printed("tiger"));
 }
 
+TEST_CASE("BesideAGivenSecretAnotherOneIsTakenAndNotShown") {
+  Lines console;
+  console.story.model.setup.credential = "/run/credentials/secret";
+  console.Answer("");
+  REQUIRE(console.Printed("Press Enter to use it"));
+  SECTION("Enter") { console.Answer(""); }
+  SECTION("typed") {
+    console.Answer("tiger-two");
+    CHECK(console.story.model.secret.text() == "tiger-two\n");
+    console.story.model.now += 1000;
+    (void)Tick(console.story.model);
+  }
+  CHECK(console.story.model.work.running);
+  CHECK_FALSE(console.Printed("tiger"));
+}
+
 TEST_CASE("ASecretPastedAtAnyQuestionIsNotShown") {
   for (const bool told : {true, false}) {
     for (const std::string_view pasted : {kPastedSecret, kPastedSecret.substr(12, 20)}) {

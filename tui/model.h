@@ -135,8 +135,9 @@ struct Model : guide::Situation {
   std::string secret_path;
   secret::TypedText secret;
   bool shows_secret = false;
-  bool may_lack_salt = false;    // the last secret was typed, and was no master secret
-  std::int64_t secret_ends = 0;  // 0: not yet; else when a pause after Enter has lasted
+  bool declines_given_secret = false;  // the one that the program was started with
+  bool may_lack_salt = false;          // the last secret was typed, and was no master secret
+  std::int64_t secret_ends = 0;        // 0: not yet; else when a pause after Enter has lasted
   // Pasted, anywhere; what is no answer goes through `secret`, too.
   bool pasting = false;
   std::int64_t refused_until = 0;  // when the pause after a paste that is no answer has lasted

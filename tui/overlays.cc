@@ -170,7 +170,7 @@ Page WorkPage(const Model& model) {
     if (work.total > 0) gauge.text += ", " + RateText(model);
   }
   gauge.text += fmt::format("; {} s elapsed", (model.now - work.began) / 1000);
-  if (work.kind != TaskKind::kFind) view.gauge = std::move(gauge);
+  if (work.kind != TaskKind::kFind || model.now - work.began >= 5000) view.gauge = std::move(gauge);
   if (work.stage == session::Stage::kStart) {
     view.notice = {
         Text("The changes are written and verified. The wizard waits up to a minute for etcd; etcd "

@@ -450,7 +450,11 @@ void PlayOtherRepairs(Recorder& recorder) {
   recorder.Keep("backups-strangers", strangers);
 
   Story targets({"newer", "emptied", "backup"});
+  targets.alter_examined = [](Examined& one) {
+    if (one.is_empty()) one.configured_name = "constell-f2332c74-control-plane000002";
+  };
   ToSituation(targets);
+  recorder.Keep("situation-emptied-member", targets);
   targets.Choose("Restore a backup");
   recorder.Keep("restore-target", targets);
 
@@ -464,6 +468,8 @@ void PlaySecrets(Recorder& recorder) {
   story.model.setup.tpm = true;
   story.model.setup.credential = "/run/credentials/x";
   ToSecret(story);
+  recorder.Keep("secret-given", story);
+  story.Choose("Use another secret");
   recorder.Keep("secret-sources", story);
   story.Unlock("MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=");
   story.FailNext(WrongSecret());

@@ -31,6 +31,8 @@ Choice DescribeBackup(const FoundBackup& backup, bool names_member, bool is_stra
 
 Choice DescribeTarget(const Model& model, const Examined& target) {
   Choice choice{DescribePlace(model, target.place)};
+  if (!target.configured_name.empty())
+    choice.label.insert(0, Printable(target.configured_name, 253) + " on ");
   choice.details = {target.is_empty() ? Text("has no etcd data")
                                       : Text(fmt::format("the backup replaces the data of {}",
                                                          target.member.name.empty()

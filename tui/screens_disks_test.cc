@@ -28,6 +28,14 @@ TEST_CASE("AReadOnlyDiskIsMarkedAndNeverReachesConfirm") {
   CHECK(Says(story.model, "Attach it again as read-write"));
 }
 
+TEST_CASE("ASlowScanShowsItsSeconds") {
+  testing::Story story;
+  story.Begin();
+  CHECK_FALSE(Show(story.model).gauge);
+  story.model.now += 6000;
+  CHECK(Show(story.model).gauge.value().text.ends_with("6 s elapsed"));
+}
+
 TEST_CASE("ADiskThatWasAttachedAgainAsReadWriteNeedsNoSecondSecret") {
   Story story;
   story.alter_disk = [](disk::FoundDisk& disk) { disk.read_only = true; };

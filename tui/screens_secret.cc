@@ -165,24 +165,31 @@ void AddHiddenField(const Model& model, std::string label, Page& page) {
   page.view.commands = {{Action::kShowInput, model.shows_secret ? "Hide input" : "Show input"}};
 }
 
-// A source that the machine was set up with is the default.
-void AddSources(const Model& model, const disk::FoundDisk* other_kind, Page& page) {
-  const auto add_default = [&](std::string label, Handler handler) {
-    if (page.view.focus < 0) page.FocusNext();
-    page.Add(Choice{std::move(label)}, std::move(handler));
-  };
-  if (other_kind != nullptr && (secret::IsTalosVolume(other_kind->partition) ||
-                                disk::HasTpmToken(*other_kind->inside.header))) {
-    add_default("Try the keys that are on this machine or on the disk",
-                [](Model& m) { return UseSecret(m, SecretFrom()); });
-  }
+void AddDefault(std::string label, Handler handler, Page& page) {
+  if (page.view.focus < 0) page.FocusNext();
+  page.Add(Choice{std::move(label)}, std::move(handler));
+}
+
+void AddGivenSecret(const Model& model, Page& page) {
   if (const std::string& file = model.setup.secret_file; !file.empty()) {
-    add_default("Read the file " + file, [file](Model& m) { return UseFile(m, file, {}); });
+    AddDefault("Read the file " + file, [file](Model& m) { return UseFile(m, file, {}); }, page);
   }
   if (const std::string& file = model.setup.credential; !file.empty()) {
-    add_default("Use the secret that this machine was started with",
-                [file](Model& m) { return UseFile(m, file, {}); });
+    AddDefault(
+        "Use the secret that this machine was started with",
+        [file](Model& m) { return UseFile(m, file, {}); }, page);
   }
+}
+
+// A source that the machine was set up with is the default.
+void AddSources(const Model& model, const disk::FoundDisk* other_kind, Page& page) {
+  if (other_kind != nullptr && (secret::IsTalosVolume(other_kind->partition) ||
+                                disk::HasTpmToken(*other_kind->inside.header))) {
+    AddDefault(
+        "Try the keys that are on this machine or on the disk",
+        [](Model& m) { return UseSecret(m, SecretFrom()); }, page);
+  }
+  AddGivenSecret(model, page);
   const bool is_sealed = model.sealed && model.sealed->has_value();
   if (is_sealed && model.purpose != Purpose::kSeal && !model.is_tpm_spent) {
     if (page.view.focus < 0 && !model.is_key_restricted && !model.has_tpm_refused) {
@@ -291,9 +298,28 @@ void SayHowToEnterIt(const Model& model, const disk::FoundDisk* other_kind, Page
       page);
 }
 
+// Whether the program was started with a secret, and nothing speaks against using it.
+bool NeedsOnlyEnter(const Model& model) {
+  const bool is_given = !model.setup.secret_file.empty() || !model.setup.credential.empty();
+  const bool was_tried = model.tries > 0 || !model.notice.empty() ||
+                         (model.purpose == Purpose::kRescue && !model.unlocked.empty());
+  return is_given && !was_tried && !model.declines_given_secret && model.secret.empty();
+}
+
 void AskForTheSecret(const Model& model, Page& page) {
   const disk::FoundDisk* const other_kind = OtherKindOfDisk(model);
   SayWhySecretIsNeeded(model, page);
+  if (NeedsOnlyEnter(model)) {
+    page.view.question = "The secret has been given already. Press Enter to use it.";
+    page.view.takes_secret = true;  // Typing or pasting one shows the field, and is not echoed.
+    page.on_enter = TakeTypedSecret;
+    AddGivenSecret(model, page);
+    page.Add(Choice{"Use another secret"}, [](Model& m) {
+      m.declines_given_secret = true;
+      return AskFor(m, SecretStep::kSecret);
+    });
+    return;
+  }
   const bool is_passphrase = other_kind != nullptr && !secret::IsTalosVolume(other_kind->partition);
   page.view.question = is_passphrase ? "What is the disk's passphrase?" : "What is the secret?";
   if (model.tries > 0) page.view.question += fmt::format(" (attempt {} of 3)", model.tries + 1);

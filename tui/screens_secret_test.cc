@@ -40,5 +40,28 @@ TEST_CASE("NothingIsTypedWhereTheMachineMayOpenTheDisk") {
   CHECK(story.started == started + 1);
 }
 
+TEST_CASE("WithAGivenSecretTheScreenOnlyAsksForEnter") {
+  Story story;
+  story.model.setup.secret_file = "secret.json";
+  testing::ToSecret(story);
+  CHECK(Show(story.model).fields.empty());
+  CHECK(testing::Says(story.model, "Press Enter"));
+  CHECK_FALSE(testing::Says(story.model, "constellation-mastersecret.json"));
+  SECTION("Enter uses it, and if it is wrong, the field appears") {
+    story.Press("enter");
+    CHECK(std::get<ExamineTask>(story.task()).secret.value().file == "secret.json");
+    story.FailNext({ErrorKind::kCannotUnlock, "wrong-secret", "the secret is wrong", ""});
+    story.Work();
+  }
+  SECTION("another secret is chosen") { story.Choose("Use another secret"); }
+  SECTION("another secret is typed") {
+    story.Type("2tiger");
+    CHECK(story.model.secret.text() == "2tiger");
+    CHECK_FALSE(testing::Says(story.model, "tiger"));
+  }
+  CHECK(story.model.screen == Screen::kSecret);
+  CHECK(Show(story.model).fields.size() == 1);
+}
+
 }  // namespace
 }  // namespace rescue::tui

@@ -220,9 +220,10 @@ class Wizard {
     if (waited && NextTick(model_) == 0) Changed(true);
     model_.work.activity = Activity::Current();
     // The end of the boot has a lower priority than we have, and a scan waits for it. On a slow
-    // machine, drawing a clock would keep it from ever finishing.
+    // machine, drawing a clock every second would keep it from ever finishing.
     const bool is_scanning = model_.work.running && model_.work.kind == TaskKind::kFind;
-    if (model_.work.running && !is_scanning && model_.now / 1000 != before / 1000) Changed(false);
+    const std::int64_t period = is_scanning ? 5000 : 1000;
+    if (model_.work.running && model_.now / period != before / period) Changed(false);
     for (std::size_t i = 0; i < slots_.size(); ++i) {
       Slot& slot = slots_[i];
       HearKeys(i);

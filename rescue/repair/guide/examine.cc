@@ -64,6 +64,8 @@ void ExamineEmptiedDisk(Examined& examined, session::Request request) {
   };
   (void)session::Run(request, silent, outcome);
   examined.known_to_node = session::MembersKnownToNode(outcome, outcome.node);
+  if (outcome.node && outcome.node->layout.etcd)
+    examined.configured_name = outcome.node->layout.etcd->name;
 }
 
 Examined ExamineOne(const Place& place, const RequestFor& request_for,

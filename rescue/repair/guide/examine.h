@@ -49,6 +49,7 @@ struct Examined : session::MemberCopy {
   std::optional<Proposal> proposal;  // also for an emptied disk, if one backup is the obvious one
   std::vector<etcd::WayOut> ways;    // best first; empty without another source
   std::vector<RefusedWay> refused;
+  std::string configured_name;        // of the member that an emptied disk has held, if it is known
   session::MemberList known_to_node;  // also if the disk has no data
   std::vector<FoundBackup> backups;   // on the disk itself and on the others, best first
   bool has_latest_backup = true;      // Otherwise their contents do not show which one that is.

@@ -68,7 +68,9 @@ void SayMembers(const Situation& situation, Description& description) {
   };
   const auto add_disk = [&](std::size_t i) {
     const Examined& one = situation.examined[i];
-    rows.push_back({{one.has_never_joined() ? "replacement" : name_of(one.member),
+    const raftlog::Member configured{0, one.configured_name, {}, {}};
+    rows.push_back({{one.has_never_joined() ? "replacement"
+                                            : name_of(one.is_empty() ? configured : one.member),
                      ShortPath(one.place.Name()), DescribeState(situation, i)},
                     one.has_data() && !one.is_intact() ? Style::kWarn : Style::kPlain});
   };
@@ -81,6 +83,9 @@ void SayMembers(const Situation& situation, Description& description) {
   const bool has_steps = situation.assessment.verdict == Verdict::kStartMajority;
   for (const raftlog::Member& member : situation.assessment.unseen) {
     if (has_steps && situation.assessment.voters > 3) break;
+    if (!member.name.empty() &&
+        compat::Contains(situation.examined, member.name, &Examined::configured_name))
+      continue;
     const bool is_silent = compat::Contains(silent, member.id, &raftlog::Member::id);
     rows.push_back({{name_of(member), "not seen", is_silent ? "does not respond" : "unknown"}});
   }
@@ -160,7 +165,7 @@ Steps RemoveMissingMembers(const Situation& situation) {
   std::vector<raftlog::Member> missing = raftlog::SortedByName(situation.chosen().others);
   std::erase_if(missing, [&](const raftlog::Member& member) {
     return std::ranges::any_of(situation.assessment.majority, [&](std::size_t i) {
-      return session::IsSameMember(situation.examined[i].member, member);
+      return IsSameMember(situation.examined[i].member, member);
     });
   });
   if (missing.empty()) return {};
