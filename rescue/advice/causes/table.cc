@@ -183,8 +183,8 @@ std::vector<Row> MakeRows() {
       {"certificate-expired",
        CertificateExpired,
        "A certificate has expired, or the clock is wrong",
-       "Renew the certificates. No member has to be replaced. `diagnose` prints your "
-       "distribution's command.",
+       "Renew the certificates. No member has to be replaced. `diagnose` prints the command "
+       "if your distribution has one.",
        {{"x509: certificate has expired or is not yet valid",
          "A certificate or its CA has expired, or the machine's clock is wrong."}}},
       {"certificate-mismatch",

@@ -44,21 +44,21 @@ std::string Item(std::string_view code, std::string_view text) {
 }
 
 std::string MakeSections() {
-  std::string disks;
-  std::string headers;  // These share their advice, which is given once.
+  std::vector<std::string_view> disk_codes;
+  std::vector<std::string_view> header_codes;  // These share their advice, which is given once.
   std::string header_overrides;
   for (const disk::Refusal& row : disk::kRefusals) {
     REQUIRE_FALSE((row.meaning.empty() || row.next.empty()));
-    if (row.next == disk::kHeaderBackup) {
-      headers += Item(row.code, Sentence(row.meaning));
-    } else {
-      disks += Item(row.code, Sentence(row.meaning));
-    }
+    (row.next == disk::kHeaderBackup ? header_codes : disk_codes).push_back(row.code);
     if (!row.acceptable.empty()) {
       header_overrides +=
           Item(fmt::format("header:{}", row.code), fmt::format("Allows {}.", row.acceptable));
     }
   }
+  const std::string disks =
+      Item(fmt::format("{}", fmt::join(disk_codes, "`, `")), "The error says what was found.");
+  const std::string headers =
+      Item(fmt::format("{}", fmt::join(header_codes, "`, `")), "The error names the invalid part.");
   std::string overrides;
   for (const etcd::Acceptable& row : etcd::kAcceptable) {
     overrides += Item(row.code, Sentence(row.worst_case));
