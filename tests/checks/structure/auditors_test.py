@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Compares the two lists under "For auditors" in rescue/README.md with the source."""
+"""Compares the two lists under "For auditors" in rescue/README.md, and its table of rules, with the source."""
 import os
 import pathlib
 import re
@@ -46,6 +46,15 @@ class Lists(unittest.TestCase):
 
     def test_all_code_that_writes_is_listed(self):
         self.compare("Writes", WRITES)
+
+
+class Owners(unittest.TestCase):
+    def test_each_rule_is_where_the_table_says(self):
+        table = (SOURCE / "README.md").read_text(encoding="utf-8").split("\n## Rules and their owners")[1].split("\n## ")[0]
+        rows = re.findall(r"\| `([\w/.]+)` \| `(\w+)` \|$", table, re.M)
+        self.assertEqual(len(rows), table.count("\n| ") - 1)
+        for path, name in rows:
+            self.assertRegex((SOURCE / path).read_text(encoding="utf-8"), rf"(?m)^(?!//)\S.* {name}(\(| {{)")
 
 
 if __name__ == "__main__":
