@@ -24,7 +24,7 @@ inline bool RetryRead(const std::function<bool()>& read, std::optional<int> max_
 
 // Returns what `look` returns, which is whether it saw damage, or nullopt if etcd has committed
 // meanwhile. Otherwise all that was read fits together, because bbolt overwrites the pages of a
-// commit only after the next one. A file that is no bbolt database counts as damaged.
+// commit only after the next one. A file that is not a bbolt database counts as damaged.
 template <typename Look>
 Result<std::optional<bool>> LookAtOnce(const FileView& data, std::string_view path,
                                        const Look& look) {
@@ -38,7 +38,7 @@ Result<std::optional<bool>> LookAtOnce(const FileView& data, std::string_view pa
   return is_same ? std::optional(is_damaged) : std::nullopt;
 }
 
-// Returns what `read` makes of a single commit, or T() if the file is no bbolt database.
+// Returns what `read` makes of a single commit, or T() if the file is not a bbolt database.
 // Error: kRefused "etcd-writes" if etcd commits during every attempt.
 template <typename T, typename Read>
 Result<T> ReadOneCommit(const FileView& data, std::string_view path, const Read& read) {

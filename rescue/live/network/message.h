@@ -44,7 +44,7 @@ std::string Decode(std::string_view text);
 // Returns "a=b&c=d", sorted and encoded.
 std::string EncodeForm(const Fields& fields);
 
-// Returns the decimal number that `text` starts with, or 0.
+// Returns the number that `text` starts with, or 0.
 std::uint64_t NumberIn(std::string_view text, int base = 10);
 
 }  // namespace rescue::http
