@@ -48,7 +48,8 @@ struct Setup {
   bool found_here = false;  // nobody named them: they lie in the usual places of this machine
   std::vector<std::string> disks;  // these only; none: whatever is found
   std::string secret_file;
-  bool tpm = false;  // the machine has one
+  bool has_secret_file = false;  // It existed at the start.
+  bool tpm = false;              // the machine has one
   bool secure_boot = false;
   std::string credential;   // path of the credential with the secret; empty without one
   std::string report_path;  // where a report is saved unless the operator says otherwise

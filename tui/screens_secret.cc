@@ -300,7 +300,7 @@ void SayHowToEnterIt(const Model& model, const disk::FoundDisk* other_kind, Page
 
 // Whether the program was started with a secret, and nothing speaks against using it.
 bool NeedsOnlyEnter(const Model& model) {
-  const bool is_given = !model.setup.secret_file.empty() || !model.setup.credential.empty();
+  const bool is_given = model.setup.has_secret_file || !model.setup.credential.empty();
   const bool was_tried = model.tries > 0 || !model.notice.empty() ||
                          (model.purpose == Purpose::kRescue && !model.unlocked.empty());
   return is_given && !was_tried && !model.declines_given_secret && model.secret.empty();

@@ -40,9 +40,19 @@ TEST_CASE("NothingIsTypedWhereTheMachineMayOpenTheDisk") {
   CHECK(story.started == started + 1);
 }
 
+TEST_CASE("AMissingSecretFileIsNotCalledAGivenSecret") {
+  Story story;
+  story.model.setup.secret_file = "secret.age";
+  testing::ToSecret(story);
+  CHECK(Show(story.model).fields.size() == 1);
+  CHECK(testing::Says(story.model, "constellation-mastersecret.json"));
+  CHECK_FALSE(testing::Says(story.model, "given already"));
+}
+
 TEST_CASE("WithAGivenSecretTheScreenOnlyAsksForEnter") {
   Story story;
   story.model.setup.secret_file = "secret.json";
+  story.model.setup.has_secret_file = true;
   testing::ToSecret(story);
   CHECK(Show(story.model).fields.empty());
   CHECK(testing::Says(story.model, "Press Enter"));

@@ -27,6 +27,7 @@ void CompleteFromMachine(WizardOptions& options) {
     if (ui == "screen") options.interface = WizardOptions::Interface::kScreen;
   }
   Setup& setup = options.setup;
+  setup.has_secret_file = ::access(setup.secret_file.c_str(), R_OK) == 0;
   setup.key = secret::OneTimeKey();
   if (setup.appliance) {
     setup.tpm = ::access("/dev/tpmrm0", R_OK | W_OK) == 0;
