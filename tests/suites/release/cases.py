@@ -190,6 +190,8 @@ def package(bench):
 
     before = inside("apt-get -q update > /dev/null; apt-get -q install -y --no-install-recommends man-db bash-completion > /dev/null; find /usr /etc | sort")
     inside("apt-get -q install -y --no-install-recommends /new.deb")
+    commit = bench.run(["git", "-C", REPOSITORY, "describe", "--always", "--dirty", "--exclude", "*"]).strip()
+    check(commit in inside("etcd-rescue --version"), "the program is not built from " + commit)
     check("etcd-rescue apply" in inside("man etcd-rescue"), "no manual page")
     completed = inside(". /usr/share/bash-completion/bash_completion; _completion_loader etcd-rescue; COMP_WORDS=(etcd-rescue pla); COMP_CWORD=1; "
                        "_etcd_rescue; echo \"${COMPREPLY[@]}\"")
