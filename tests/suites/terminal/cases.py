@@ -83,7 +83,7 @@ def the_whole_way(bench, **options):
     with bench.tmux("--data-dir", data, **options) as screen:
         screen.type(word_of(to_confirm(screen)))
         screen.press("Enter")
-        report = screen.wait("What to do next", "written and verified")
+        report = screen.wait("What to do next", "written and verified", "Enter Continue")
         screen.press("Enter")
         check(screen.ended() == 0, "the wizard did not end well")
         # What is still to be done stays on the terminal.
@@ -214,7 +214,7 @@ def resize_in_the_middle(bench):
         screen.resize(50, 12)
         screen.wait("/b to go back:")
         screen.resize(100, 30)
-        picture = screen.wait("step 3 of 4")
+        picture = screen.wait("step 3 of 4", "to write")
         screen.type(word_of(picture))
         screen.press("Enter")
         screen.wait("written and verified")
