@@ -38,7 +38,7 @@ def join(binary, client, work, learner):
             # Refused until the learner has caught up.
             repeat("member promote", lambda: client.member_promote(added))
         revision = repeat("write", lambda: client.put(PROBE, b"after the join"))
-        hashes = [repeat("hash", lambda url=url: _hash(url, revision)) for url in (first["peerURLs"][0], peer)]
+        hashes = [repeat("hash", lambda url=url: hash_of_member(url, revision)) for url in (first["peerURLs"][0], peer)]
         check(hashes[0] == hashes[1], "hashes of the two members differ: %s" % hashes)
         _, members = client.members()
         check(len(members) == 2 and not any(m["learner"] for m in members), "members after the join: %s" % members)
@@ -47,7 +47,7 @@ def join(binary, client, work, learner):
     return time.monotonic() - started
 
 
-def _hash(peer_url, revision):
+def hash_of_member(peer_url, revision):
     """Of all keys with their history (hash, compact revision), as members ask each other: a member that joined serves clients
     only 5 s later, because its first message is lost while it takes the snapshot."""
     connection = http.client.HTTPConnection(urllib.parse.urlsplit(peer_url).netloc, timeout=1)

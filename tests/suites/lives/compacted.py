@@ -17,7 +17,7 @@ from bench import check, process, versions
 from etcdlab import LabError, folder, model
 from etcdlab.client import EtcdClient, EtcdError, b64, revision_of
 from etcdlab.cluster import QUICK_ELECTIONS, Cluster
-from etcdlab.join import _hash as hash_of_member, join, repeat
+from etcdlab.join import hash_of_member, join, repeat
 from refused import History, before_the_raise
 
 QUOTA = 2 << 20

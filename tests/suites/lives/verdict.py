@@ -11,7 +11,7 @@ import time
 import promises
 from bench import check, folder, versions
 from etcdlab import LabError
-from etcdlab import model
+from etcdlab import epilogue, model
 from etcdlab.client import EtcdClient, EtcdError
 from etcdlab.join import repeat
 from etcdlab.judge import Judge
@@ -98,7 +98,12 @@ def rescue(bench, survivor, expected, acks):
             judge.check_work(revision)
         # After an upgrade etcd may list a member that has moved at its former address.
         listed = {url for member in expected["members"] for url in member["peerURLs"]}
-        follow(bench.program, survivor, answer.get("next_steps", []), listed | {node.peer for node in survivor.past.nodes})
+        new = follow(bench.program, survivor, answer.get("next_steps", []), listed | {node.peer for node in survivor.past.nodes})
+        # A full database has no free space to write every key again.
+        if "--accept-loss" in wishes and not survivor.past.full:
+            epilogue.run([judge.server, *([new.server] if new else [])], bench.work)
+        elif new:
+            new.kill()
 
     judge.guard(examine)
     check(not judge.problems, "; ".join([*judge.problems, judge.facts.get("complaint", "")]))
@@ -173,9 +178,9 @@ def rejoin(program, survivor, peer_url):
 
 
 def follow(program, survivor, steps, known):
-    """Does what was printed, until the first new member has all keys."""
+    """Does what was printed, until the first new member has all keys. Returns that member, if any."""
     if survivor.past.full and not any("alarm disarm" in step for step in steps):
-        return  # a restore has forgotten the alarm, and nobody has written since: nothing in the data says that it is full
+        return None  # a restore has forgotten the alarm, and nobody has written since: nothing in the data says that it is full
     new = None
     for line in "\n".join(steps).splitlines():
         place, _, command = line.partition(":")
@@ -191,4 +196,4 @@ def follow(program, survivor, steps, known):
         new.ready()
         keys = survivor.client.range_all(revision)[1]
         check(new.client.range_all(revision)[1] == keys, "the new member has other keys than the survivor")
-        new.kill()
+    return new
