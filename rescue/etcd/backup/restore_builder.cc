@@ -74,6 +74,7 @@ Status RestoreBuilder::Build(FileSystem& data, const edit::BuildDirectory& edit)
     RETURN_IF_ERROR(CopyBase(source, data, backend));
     return ApplyDeltas(source, data, backend, reading);
   }));
+  if (!plan_.options.compact) RETURN_IF_ERROR(RemoveGaps(data, backend));
   // Without a matching checksum, only the keys can vouch for the copy. Those of a chain that was
   // skipped do not count.
   const auto keys = used.moment.keys || (built_.digest_matches && !source_.moment.keys)
@@ -173,6 +174,21 @@ Status RestoreBuilder::ApplyDeltas(const Source& source, FileSystem& data,
   if (built_.revision < source.target) return Unreached(source, built_.revision);
   if (!built_.detached_keys.empty()) built_.notes.push_back(DescribeDetachedKeys(built_));
   built_.promised.may_detach_after = built_.base_revision;
+  return {};
+}
+
+// A snapshot has the gaps of the member that it was taken from.
+Status RestoreBuilder::RemoveGaps(FileSystem& data, const std::string& backend) {
+  ASSIGN_OR_RETURN(const auto file, data.Open(backend));
+  const auto gaps = etcd::PlanGapRemoval(*file, backend);
+  // CheckMember describes a corrupt page.
+  if (!gaps) return gaps.error().kind == ErrorKind::kDataDamaged ? Status() : Fail(gaps.error());
+  RETURN_IF_ERROR(etcd::NeedRemovableGaps(*gaps));
+  for (const edit::Edit& edit : gaps->edits) {
+    const auto& write = std::get<edit::WriteRange>(edit);
+    RETURN_IF_ERROR(data.WriteAt(backend, write.offset, write.bytes));
+  }
+  if (gaps->revision != 0) built_.notes.push_back(etcd::DescribeGapRemoval(*gaps));
   return {};
 }
 

@@ -82,6 +82,20 @@ Result<std::uint64_t> CountOwnPages(const ReadableFile& file, const PageInfo& pa
   return own;
 }
 
+Result<std::vector<TreeSlot>> ListLeaves(const Bucket& bucket) {
+  std::vector<TreeSlot> slots = {{bucket.root_page(), {}, {}}};
+  if (bucket.is_inline()) return slots;
+  const Meta& meta = bucket.meta();
+  ASSIGN_OR_RETURN(auto levels, CountBranchLevels(bucket.file(), meta, bucket.root_page()));
+  for (; levels > 0; --*levels) {
+    ASSIGN_OR_RETURN(const bool descended,
+                     DescendOneLevel(bucket.file(), meta, meta.high_water_mark, slots));
+    if (!descended) break;
+  }
+  if (levels != 0) return DamagedPage("a branch page is corrupt");
+  return slots;
+}
+
 Result<std::optional<LeafDifference>> DiffLeaves(const ReadableFile& file, const Meta& meta,
                                                  std::array<std::uint64_t, 2> root_pages,
                                                  std::size_t max_slots) {

@@ -23,6 +23,9 @@ Result<std::optional<LoadedPage>> LoadSlot(const ReadableFile& file, const Meta&
 // with a page header of its own. Such a page was written for another purpose, earlier or later.
 Result<std::uint64_t> CountOwnPages(const ReadableFile& file, const PageInfo& page);
 
+// Returns the leaf slots of a bucket in key order. An inline bucket has one, with the page 0.
+Result<std::vector<TreeSlot>> ListLeaves(const Bucket& bucket);
+
 // Returns the leaf slots that only the first and only the second of two trees have, in key order.
 // Shared subtrees are not read. Returns nullopt if a branch is corrupt or more than `max_slots`
 // differ.

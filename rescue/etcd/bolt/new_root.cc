@@ -27,6 +27,12 @@ std::unique_ptr<Tree> TreeBuilder::Finish() {
   return tree;
 }
 
+std::unique_ptr<Tree> TreeOf(const std::map<std::string, Bytes>& records) {
+  TreeBuilder tree;
+  for (const auto& [key, value] : records) tree.AddRecord(ToBytes(AsBytes(key)), value);
+  return tree.Finish();
+}
+
 Result<edit::EditList> PlanNewRoot(const std::string& path, const Meta& newest,
                                    BucketTrees buckets) {
   Tree root;

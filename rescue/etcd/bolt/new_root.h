@@ -19,6 +19,8 @@ class TreeBuilder {
   std::vector<bolt::Item> leaves_;
 };
 
+std::unique_ptr<Tree> TreeOf(const std::map<std::string, Bytes>& records);
+
 // `newest` is the newest valid meta page. New pages go above its high water mark, so that no page
 // with old content is overwritten. Both meta pages get the new root, because neither of the old
 // trees is a state to return to. Error: "bolt-limit".

@@ -10,6 +10,7 @@
 #include "rescue/etcd/inspect/wal_check.h"
 #include "rescue/etcd/inspect/wal_continuity.h"
 #include "rescue/etcd/mvcc/backend.h"
+#include "rescue/etcd/mvcc/version_gaps.h"
 #include "rescue/etcd/raftlog/log.h"
 #include "rescue/etcd/raftlog/snap.h"
 #include "rescue/etcd/reconstruct/affected_keys.h"
@@ -56,6 +57,7 @@ struct Recovery {
   bool resumes_wal = false;
   DatabaseLoss loss;
   std::optional<SupplementUse> supplement;
+  GapRemoval gaps;  // Its edits follow Findings::amends, and the findings do not reflect them.
   std::string zeroed_key;  // An earlier rescue has overwritten a sector of its value with zeros.
 
   bool is_corrupt() const { return !cause.empty() && !is_only_behind; }
@@ -75,8 +77,7 @@ struct NodeEtcd {
     bool operator==(const Owner&) const = default;
   };
   std::optional<Owner> owner = {};  // gets the files that would otherwise be root's
-  bool has_sidecar = false;         // etcd-backup-restore validates the data before each start
-                                    // What etcd calls itself if no option and no old data say so.
+  // What etcd calls itself if no option and no old data say so.
   std::string name = {};
   std::vector<std::string> peer_urls = {};
 
@@ -156,6 +157,11 @@ struct Findings {
   // The check of the database as it is on disk, where `check` is that of a recovered state.
   const std::optional<bolt::CheckReport>& CheckAsFound() const {
     return recovery.original_check ? recovery.original_check : check;
+  }
+  // Whether records were recovered or lost, so that the history of a key may have a gap.
+  bool MayHaveGaps() const {
+    return recovery.method == Recovery::Method::kPageScan || !recovery.is_lossless() ||
+           !mismatches.empty();
   }
   // Revisions that a replay of the whole WAL finds changed.
   std::uint64_t ChangedRevisions() const { return full_replay ? full_replay->changed : 0; }

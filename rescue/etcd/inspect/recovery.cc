@@ -351,7 +351,14 @@ Result<Findings> RecoverDatabase(const FileView& data, const FileView& unwatched
   const auto& error = found.backend_error;
   const bool is_absent = error && error->code == "backend-missing";
   if (is_absent || IsUnusedDatabase(data, found) || found.Unknown() != nullptr) return found;
-  return Recoverer(data, unwatched, std::move(found), supplement, inspect).Run();
+  ASSIGN_OR_RETURN(Findings best,
+                   Recoverer(data, unwatched, std::move(found), supplement, inspect).Run());
+  if (best.backend_error || !best.MayHaveGaps()) return best;
+  ASSIGN_OR_RETURN(const auto amended, edit::MakeOverlay(data, best.amends));
+  ASSIGN_OR_RETURN(const auto file, amended->Open(best.backend_path));
+  // This fails if a running etcd has written meanwhile. The rehearsal of a plan checks again.
+  best.recovery.gaps = PlanGapRemoval(*file, best.backend_path).value_or(GapRemoval());
+  return best;
 }
 
 }  // namespace rescue::etcd

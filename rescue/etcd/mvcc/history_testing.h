@@ -101,6 +101,14 @@ class History {
     earlier.main_ = revision;
     return earlier;
   }
+  // What is left if the revisions from `first` up to `end` are lost.
+  History Without(std::uint64_t first, std::uint64_t end) const {
+    History rest = *this;
+    std::erase_if(rest.writes_, [&](const Write& write) {
+      return write.revision.main >= first && write.revision.main < end;
+    });
+    return rest;
+  }
   // Main and sub revision.
   using Place = std::pair<std::uint64_t, std::uint64_t>;
   static Place PlaceOf(const Write& write) { return {write.revision.main, write.revision.sub}; }

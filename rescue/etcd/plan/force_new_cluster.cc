@@ -267,6 +267,7 @@ Result<bool> JoinerNeedsSnapshot(const FileView& data, const Findings& findings,
   ASSIGN_OR_RETURN(const auto replay,
                    findings.check ? findings.full_replay : ReplayWholeWal(data, findings));
   return !request.buckets.empty() || !findings.recovery.is_lossless() ||
+         findings.recovery.gaps.revision != 0 ||
          (replay ? !replay->is_reproducible : JoinerWouldLack(findings, state));
 }
 

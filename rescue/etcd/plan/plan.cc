@@ -148,22 +148,43 @@ Status NeedData(const Findings& findings, Strategy strategy) {
 Result<Plan> PlanAmended(const FileView& files, const Findings& findings,
                          const PlanOptions& options) {
   const Planner planned = kPlanners[static_cast<std::size_t>(options.strategy)];
-  if (findings.amends.empty() || options.strategy == Strategy::kRebuild) {
+  const GapRemoval& gaps = findings.recovery.gaps;
+  if ((findings.amends.empty() && gaps.revision == 0) || options.strategy == Strategy::kRebuild) {
     return planned(files, findings, options);
   }
-  ASSIGN_OR_RETURN(const auto amended, edit::MakeOverlay(files, findings.amends));
+  edit::EditList amends = findings.amends;
+  if (!options.compact) {
+    RETURN_IF_ERROR(NeedRemovableGaps(gaps));
+    std::ranges::copy(gaps.edits, std::back_inserter(amends));
+  }
+  ASSIGN_OR_RETURN(const auto amended, edit::MakeOverlay(files, amends));
   ASSIGN_OR_RETURN(Plan plan, planned(*amended, findings, options));
+  plan.database.backend_pages += amends.size();
   // A compaction applies them in memory.
   if (!plan.compacts_database()) {
-    plan.edits.insert(plan.edits.begin(), findings.amends.begin(), findings.amends.end());
+    plan.edits.insert(plan.edits.begin(), std::move_iterator(amends.begin()),
+                      std::move_iterator(amends.end()));
   }
-  plan.database.backend_pages += findings.amends.size();
+  if (gaps.revision > findings.backend->compacted && !plan.database.lists_again &&
+      !options.compact) {
+    plan.warnings.emplace_back(DescribeGapRemoval(gaps));
+  }
   if (findings.missing_bytes > 0) {
     plan.warnings.push_back(fmt::format(
         "the database file is truncated by {}: if it is an incomplete copy, copy it again",
         FormatSize(findings.missing_bytes)));
   }
   return plan;
+}
+
+// Members that join later must derive the same versions from the result as the survivor does.
+Status CheckVersions(const FileView& result, const std::string& path) {
+  ASSIGN_OR_RETURN(const auto file, result.Open(path));
+  ASSIGN_OR_RETURN(const GapRemoval gaps, PlanGapRemoval(*file, path));
+  if (gaps.revision == 0) return {};
+  return RehearsalFailed(fmt::format(
+      "a key would have a gap in its versions at revision {}, so new members would diverge",
+      gaps.revision));
 }
 
 struct Rehearsal {
@@ -208,6 +229,9 @@ Result<Rehearsal> RehearseOn(const FileView& data, const Findings& before, Plan&
   if (after.check && after.check->unreadable_count > 0) {
     return RehearsalFailed(
         fmt::format("etcd would fail to read {}", after.check->unreadable.front().reason));
+  }
+  if (before.MayHaveGaps() || plan.strategy == Strategy::kRebuild) {
+    RETURN_IF_ERROR(CheckVersions(**overlay, after.backend_path));
   }
   if (!after.check) {
     plan.warnings.emplace_back(Offer(
@@ -404,7 +428,8 @@ Result<Plan> MakePlan(const FileView& data, const Findings& findings, const Plan
 bool OnlyCommitIsNew(const Findings& before, const Plan& plan) {
   return before.check && before.check->clean() && before.check->unreadable_count == 0 &&
          before.check->unreadable_free.empty() && before.ChangedRevisions() == 0 &&
-         before.amends.empty() && plan.strategy != Strategy::kRebuild;
+         before.amends.empty() && before.recovery.gaps.revision == 0 &&
+         plan.strategy != Strategy::kRebuild;
 }
 
 Status VerifyBackend(const Findings& findings) {

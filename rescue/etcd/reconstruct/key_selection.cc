@@ -349,7 +349,8 @@ class KeySelector {
 
   // `is_harmless`: etcd removes it when it resumes the compaction.
   void TakeObsolete(const MergedRecord& it, bool is_harmless) {
-    if (!it.is_linked) return;
+    // Once superseded puts are left to etcd, they need the deletions that follow them.
+    if (!it.is_linked && (selected_.finishes_compaction || !it.record.tombstone)) return;
     if (!is_harmless) {
       selected_.drops_linked = true;
     } else if (tree_.copied_bytes() > kMaxCompactionBytes) {

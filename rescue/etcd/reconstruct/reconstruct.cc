@@ -69,7 +69,7 @@ class Reconstructor {
     ASSIGN_OR_RETURN(RootState state, RecoverRootState(roots_, member_, target));
     CompareWithDatabase(fill, keys);
     MeasureLoss(fill, keys, std::move(state.doubts));
-    RETURN_IF_ERROR(PlanEdits(std::move(keys.tree), std::move(state.buckets)));
+    RETURN_IF_ERROR(PlanEdits(std::move(keys.tree), state.buckets));
     return std::move(result_);
   }
 
@@ -245,14 +245,10 @@ class Reconstructor {
     }
   }
 
-  Status PlanEdits(std::unique_ptr<bolt::Tree> keys, SmallBuckets buckets) {
+  Status PlanEdits(std::unique_ptr<bolt::Tree> keys, const SmallBuckets& buckets) {
     bolt::BucketTrees trees;
     trees[std::string(kKeyBucket)] = std::move(keys);
-    for (auto& [name, records] : buckets) {
-      bolt::TreeBuilder tree;
-      for (auto& [key, value] : records) tree.AddRecord(ToBytes(AsBytes(key)), std::move(value));
-      trees[name] = tree.Finish();
-    }
+    for (const auto& [name, records] : buckets) trees[name] = bolt::TreeOf(records);
     ASSIGN_OR_RETURN(result_.edits, bolt::PlanNewRoot(member_.backend_path, files_.front().meta,
                                                       std::move(trees)));
     return {};
