@@ -8,6 +8,7 @@ namespace {
 
 constexpr const char* kMembersAnswer = "members-answer";
 constexpr const char* kCertificatesEnded = "certificates-ended";
+constexpr const char* kDnsFailure = "dns-failure";
 
 // Expired peer certificates cut off members that are all running, which looks like quorum loss. The
 // files of a copy or a disk may simply be old.
@@ -177,6 +178,19 @@ std::string DescribeUnknown(const Members& members, const std::set<std::string>&
                      Plural(members.size(), "was", "were"), fmt::join(reasons, "; "));
 }
 
+// A failing DNS server cuts off members that are all running, which looks like quorum loss.
+Status CheckNameService(const Situation& s, const ApplyIntent& intent) {
+  if (!s.is_dns_down || s.not_asked.empty() || !intent.is_unattended || !intent.writes ||
+      intent.ignores_running_members || intent.accepted.contains(kDnsFailure)) {
+    return {};
+  }
+  return Overridable(Fail(
+      ErrorKind::kRefused, kDnsFailure, DescribeUnknown(s.not_asked, {"the DNS server fails"}),
+      Offer("repair DNS, or add all members to /etc/hosts[. If the other members really are lost, "
+            "add <--accept> {}]",
+            kDnsFailure)));
+}
+
 // Returns the members of this data's cluster that now serve another one under the same name.
 Members FindMovedMembers(const Situation& s) {
   return Having(s, [&](const MemberState& other) {
@@ -275,6 +289,7 @@ Result<ApplyPermit> MayApply(const Observations& observations, const ApplyIntent
   if (!intent.ignores_running_members) RETURN_IF_ERROR(CheckNotConnected(s));
   const RunningMembers running(observations, s);
   RETURN_IF_ERROR(CheckRunningMembers(s, running, intent));
+  RETURN_IF_ERROR(CheckNameService(s, intent));
   ApplyPermit permit = DescribeDoubts(s, running, intent.restores_backup);
   ASSIGN_OR_RETURN(permit.left_behind, CheckOtherCopies(s, intent));
   return permit;

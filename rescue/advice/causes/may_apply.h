@@ -16,6 +16,7 @@ struct ApplyIntent {
   // single-member cluster already may then go on.
   bool writes = true;
   bool ignores_running_members = false;  // only for a plan that will not be carried out as it is
+  bool is_unattended = false;            // No operator answers ApplyPermit::question.
   std::set<std::string> accepted = {};   // the codes of --accept
 };
 
@@ -34,7 +35,7 @@ struct ApplyPermit {
 };
 
 // Errors (kRefused): "certificates-ended", "managed-etcd", "other-directory", "in-use",
-// "members-answer" and "better-copy". Error::retry has the override, if there is one.
+// "members-answer", "dns-failure" and "better-copy". Error::retry has the override, if there is one.
 Result<ApplyPermit> MayApply(const Observations& observations, const ApplyIntent& intent);
 
 // Returns the permit for members that only a backup lists, which are never contacted.

@@ -39,9 +39,7 @@ struct RestorePlan {
   bool is_other_past = false;
   bool loses_keys = false;               // of the member, other than heartbeats
   std::optional<etcd::Parting> parting;  // of the member and the backup, if they were compared
-  // What was added to the options because it is recommended, as the command line has it.
-  std::string added;
-  std::uint64_t bytes = 0;  // of storage that the new member takes at most
+  std::uint64_t bytes = 0;               // of storage that the new member takes at most
 };
 
 // A backend from somewhere else beside the log of a data directory, as if both were one member.
@@ -64,13 +62,13 @@ class BackendWithLog final : public FileView {
 // `old` is what was found in the data directory, null when it holds no member or one that cannot be
 // looked at. Where its backend is lost and its log leads on from the backup, everything since the
 // backup comes from the log, unless a revision to stop at was asked for. `options` are those of a
-// restore; name and peer URLs default to the survivor's. With `recommend` the revision is raised as
-// is best where nobody has said by how much. The same data, source and options always give the same
-// plan. Errors: kUsage "no-name", "no-peer-url" (the survivor's are not known: give them),
+// restore; name and peer URLs default to the survivor's. The same data, source and options always
+// give the same plan.
+// Errors: kUsage "no-name", "no-peer-url" (the survivor's are not known: give them),
 // "bad-peer-url", "not-for-strategy"; kRefused "name-taken".
 Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* old,
                                     const Source& source, const etcd::PlanOptions& options,
-                                    bool recommend = false, const etcd::NodeEtcd& node = {});
+                                    const etcd::NodeEtcd& node = {});
 
 // How the database of a backup is inspected: as it is, without a search for a better state.
 etcd::InspectOptions QuickInspection(const RestorePlan& restore);
@@ -116,6 +114,7 @@ class RestoreBuilder final : public edit::Builder {
   Status FinishMember(FileSystem& data, const std::string& place,
                       const BackendWithLog::OpenBackend& open_restored);
   Status CheckMember(FileSystem& data, const std::string& place);
+  Status RemoveGaps(FileSystem& data, const std::string& backend);
   Status MakeMember(FileSystem& member, const FileView& both);
 
   const Source& source_;

@@ -13,6 +13,7 @@
 #include "rescue/etcd/backup/store_testing.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/mvcc/key_record.h"
+#include "rescue/etcd/mvcc/version_gaps.h"
 #include "tests/support/fault_file_system.h"
 #include "tests/support/fixtures.h"
 #include "tests/support/memory_file_system.h"
@@ -72,6 +73,7 @@ etcd::PlanOptions NewMember() {
   options.name = "cp-0";
   options.peer_urls = {"http://10.0.0.1:2380"};
   options.token = "a-token";
+  options.bump_revision = 0;
   return options;
 }
 
@@ -135,11 +137,11 @@ TEST_CASE("A restore takes its name and its owner from the node") {
 
   const etcd::NodeEtcd node = {
       .owner = {{104, 107}}, .name = "default", .peer_urls = {"http://localhost:2380"}};
-  const RestorePlan plan = PlanRestoreFrom(data, nullptr, source, options, false, node).value();
+  const RestorePlan plan = PlanRestoreFrom(data, nullptr, source, options, node).value();
   CHECK(plan.options.name == "default");
   CHECK(plan.options.peer_urls == node.peer_urls);
   CHECK((plan.file.uid == 104 && plan.file.gid == 107));
-  CHECK(PlanRestoreFrom(data, nullptr, source, NewMember(), false, node)->options.name == "cp-0");
+  CHECK(PlanRestoreFrom(data, nullptr, source, NewMember(), node)->options.name == "cp-0");
 }
 
 TEST_CASE("A store of any compression gives every record exactly as etcd wrote it") {
@@ -163,6 +165,30 @@ TEST_CASE("A store of any compression gives every record exactly as etcd wrote i
   REQUIRE(snaps.size() == 1);
   CHECK(snaps.front().store.cluster_version.empty());
   CHECK(RecordsOf(*directory.data) == RecordsUntil(history, 1000, built->base_revision));
+}
+
+TEST_CASE("ASnapshotOfAMemberThatHasLostRecordsIsRestoredWithoutItsGaps") {
+  StoreFolder store;
+  store.Full(SampleHistory(199).Without(100, 120), 200, 1000);
+  const Directory directory;
+  const auto built = Restore(*directory.data, store.path(), {});
+  REQUIRE(built);
+  CHECK(std::ranges::any_of(built->notes,
+                            [](const auto& note) { return note.contains("has gaps"); }));
+  CHECK(etcd::PlanGapRemoval(*directory.data->Open(etcd::kBackendPath).value(), "db")->revision ==
+        0);
+}
+
+TEST_CASE("InADirectoryLikeTmpNoBackupIsChosenThatAnotherUserCouldHaveWritten") {
+  const Bytes snapshot = testing::FullContent(SampleHistory(20), 21);
+  for (const std::uint32_t uid : {0U, 65534U}) {
+    MemoryFileSystem files;
+    REQUIRE(files.MakeDirectory("tmp", {.mode = 01777, .xattrs = {}}));
+    files.AddFile("tmp/etcd.db", snapshot, {.mode = 0600, .uid = uid, .xattrs = {}});
+    const auto source = OpenSource(files, "tmp", "/tmp", {});
+    CHECK((source ? "" : source.error().code) == (uid == 0 ? "" : "backup-untrusted"));
+    CHECK(OpenSource(files, "tmp/etcd.db", "/tmp/etcd.db", {}));
+  }
 }
 
 TEST_CASE("Two snapshotters in one store repeat each other's changes, and none is lost") {
@@ -235,6 +261,7 @@ TEST_CASE("A restore that stops before the end of a store is bumped beyond that 
   store.Delta(history, 401, 1000, 1010);
   const Directory directory;
   Wanted wanted;
+  wanted.member.bump_revision.reset();
   SECTION("at a revision") { wanted.source.to_revision = 500; }
   SECTION("at a full snapshot") { wanted.path = full; }
   REQUIRE(Restore(*directory.data, store.path(), wanted));
@@ -287,6 +314,7 @@ TEST_CASE("The old member stays beside the new one, and undo brings it back") {
   wanted.member = {};
   wanted.member.strategy = etcd::Strategy::kRestore;
   wanted.member.token = "a-token";
+  wanted.member.bump_revision = 0;
   const auto built = Restore(**data, store.path(), wanted);
   INFO((built ? std::string() : built.error().message));
   REQUIRE(built);

@@ -188,50 +188,32 @@ Status CarryLog(const FileView& both, const etcd::Findings& findings, const Sour
   return {};
 }
 
-// Clients of the old cluster must not see a revision again that they know with another content.
-void ChooseBump(const Source& source, bool recommend, RestorePlan& restore) {
+// Clients of the old cluster must not see a revision again that they know with another content. And
+// at its next start, etcd-backup-restore deletes a data directory whose revision is below the end of
+// its store, and restores the latest state.
+void ChooseBump(const Source& source, RestorePlan& restore) {
   etcd::PlanOptions& options = restore.options;
-  if (options.bump() > 0) return;
+  const std::uint64_t end = EndOfSidecarStore(source);
   // What is wrong with a backup is reported when all of it is read.
-  const bool needs_revision = recommend && !options.bump_revision;
-  const std::uint64_t revision = needs_revision ? RevisionOf(source).value_or(0) : source.reached();
-  const std::uint64_t bump = etcd::ChooseRevisionBump(revision, options.bump_basis);
-  const std::string flags =
-      fmt::format("--bump-revision {}{}", bump, options.mark_compacted ? "" : " --mark-compacted");
-  if (needs_revision) {
-    options.bump_revision = bump;
+  const bool needs_revision = end != 0 || !options.bump_revision;
+  const std::uint64_t revision = needs_revision ? RevisionOf(source).value_or(end) : 0;
+  if (revision < end && (source.options.to_revision || !source.store))
+    restore.plan.facts.store_end = end;
+  if (!options.bump_revision) {
+    options.bump_revision = etcd::ChooseRevisionBump(revision, options.bump_basis);
     options.mark_compacted = true;
-    restore.added = flags;
-    return;
   }
+  if (revision < end && options.bump() < end - revision) {
+    restore.plan.AddLastingWarning(
+        Offer("the store ends at revision {}, above the restored one, so etcd-backup-restore would "
+              "delete this data at its next start and restore the latest state[; omit "
+              "<--bump-revision> to prevent that]",
+              end));
+  }
+  if (options.bump() > 0) return;
   restore.plan.warnings.push_back(
       Offer("the restore moves the revision backwards, so clients that watched the old cluster "
-            "would miss changes[; the recommended options are {}]",
-            flags));
-  options.bump_revision = 0;
-}
-
-// At its next start, etcd-backup-restore deletes a data directory whose revision is below the end of
-// its store, and restores the latest state. A restore to an earlier point is therefore bumped.
-void ChooseBumpForSidecar(const Source& source, bool recommend, RestorePlan& restore) {
-  const std::uint64_t end = EndOfSidecarStore(source);
-  const std::uint64_t revision = end == 0 ? 0 : RevisionOf(source).value_or(end);
-  const bool is_earlier_point = revision < end && (source.options.to_revision || !source.store);
-  // Of a file that was copied or saved elsewhere, the store is not in sight.
-  const bool may_be_earlier =
-      restore.node.has_sidecar && !source.in_store && !restore.plan.facts.loss.none();
-  if (is_earlier_point) restore.plan.facts.store_end = end;
-  ChooseBump(source, recommend || is_earlier_point || may_be_earlier, restore);
-  if (!recommend && !restore.added.empty()) {
-    restore.plan.AddLastingWarning(
-        "the revision is bumped so that etcd-backup-restore keeps this data");
-  }
-  if (revision >= end || restore.options.bump() >= end - revision) return;
-  restore.plan.AddLastingWarning(
-      Offer("the store ends at revision {}, above the restored one, so etcd-backup-restore would "
-            "delete this data at its next start and restore the latest state[; use "
-            "<--bump-revision> {} <--mark-compacted> to prevent that]",
-            end, etcd::ChooseRevisionBump(revision, restore.options.bump_basis)));
+            "would miss changes[; omit <--bump-revision> to prevent that]"));
 }
 
 void ExplainBackup(const etcd::PlanOptions& options, etcd::Plan& plan) {
@@ -280,7 +262,7 @@ etcd::InspectOptions QuickInspection(const RestorePlan& restore) {
 
 Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* old,
                                     const Source& source, const etcd::PlanOptions& options,
-                                    bool recommend, const etcd::NodeEtcd& node) {
+                                    const etcd::NodeEtcd& node) {
   if (options.keep_ids) {
     return Fail(ErrorKind::kUsage, "not-for-strategy",
                 "plan restore: a restore from a backup cannot keep the cluster and member IDs",
@@ -326,7 +308,7 @@ Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* 
     plan.cluster.id = etcd::DeriveClusterId({plan.cluster.survivor.id});
     plan.cluster.token = restore.options.token;
     RETURN_IF_ERROR(ExplainRestoreLoss(data, old, joined ? &*joined : nullptr, source, restore));
-    ChooseBumpForSidecar(source, recommend || options.mark_compacted, restore);
+    ChooseBump(source, restore);
     plan.database.revision_after = source.reached() + restore.options.bump();
   }
   AddDamageOfBackup(source, plan.facts);

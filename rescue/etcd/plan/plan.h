@@ -52,6 +52,7 @@ inline constexpr Acceptable kAcceptable[] = {
      "members that are still running shut down, and writes that only they acknowledged are lost"},
     {"certificates-ended",
      "members that are running but cannot connect to this member are removed"},
+    {"dns-failure", "members that are still running shut down, or go on as a second cluster"},
     {"ephemeral-data",
      "the data is deleted with its pod or container, and only your own copy remains"},
     {"corrupt-sector",

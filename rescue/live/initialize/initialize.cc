@@ -220,6 +220,7 @@ Status RestoreOrRepair(Request request, bool may_write, Observer& observer, Init
                    : fmt::format("restore revision {} from {}", done.found.backup.revision,
                                  request.change.source.name());
   request.command = may_write ? Command::kApply : Command::kPlan;
+  request.is_unattended = true;
   if (done.repairs) {
     request.change.source = {};
     request.change.recommend = true;

@@ -104,7 +104,7 @@ Status GiveToEtcd(const std::string& directory, const Attributes& attributes) {
 Status TakeFromRoot(const datadir::Target& target) {
   if (::geteuid() != 0 || !target.node || !target.node->layout.user || target.is_copy()) return {};
   ASSIGN_OR_RETURN(const FileStatus status, target.data->Stat(""));
-  const bool is_roots = status.attributes.uid == 0 && (status.attributes.mode & 022) == 0;
+  const bool is_roots = IsOnlyWritableBy(status.attributes, 0);
   return is_roots ? GiveToEtcd(target.name, AttributesForEtcd(target)) : Status();
 }
 

@@ -104,7 +104,8 @@ std::vector<report::AnswerLine> LinesAfterRefusal(const RefusedCommand& refused,
   }
   if (!outcome.diagnosis || outcome.plan) return next;
   const causes::Cause& cause = outcome.diagnosis->first();
-  const bool is_about_cluster = error.code == "members-answer" || is_expired;
+  const bool is_about_cluster =
+      error.code == "members-answer" || error.code == "dns-failure" || is_expired;
   // That etcd is stopped explains no other refusal.
   if (!is_about_cluster && (cause.code == "stopped" || outcome.diagnosis->is_healthy()))
     return next;

@@ -53,7 +53,7 @@ struct ApplyCommand {
                  "do not ask for confirmation; at worst, the wrong directory or disk is changed "
                  "and you must run undo");
     command.add_flag("--dry-run", dry_run,
-                     "only show the plan, even with --yes; this is the same as the plan command");
+                     "only show what this command would write, even with --yes");
   }
   int Run(Typed typed) const {
     RescueWords complete = words;
@@ -63,7 +63,7 @@ struct ApplyCommand {
     if (!dry_run && !compat::Contains(original, "--dry-run")) {
       return Converse(session::Command::kApply, complete, typed);
     }
-    complete.yes = false;
+    complete.is_dry_run = true;
     if (typed.words != original)
       complete.apply_plan_file = CommandsForSameData(typed, original).apply;
     return Converse(session::Command::kPlan, complete, typed);

@@ -54,8 +54,6 @@ class Conversation {
   int EndWithRefusal(const Error& error);
   std::vector<WholeCommand> FindCommands(const RefusedCommand& refused) const;
 
-  // Programs get no defaults that the first release did not have.
-  bool is_for_person() const { return !words_.places.json && !words_.yes; }
   bool may_write() const {
     return WritesData(command_) && (words_.yes || consent_ == Consent::kPrompt);
   }
@@ -84,8 +82,10 @@ Status Conversation::Read() {
 Status Conversation::Plan() {
   RETURN_IF_ERROR(Prepare(command_));
   session::ChangeRequest& change = request_->change;
-  if (!change.source.restores())
-    change.recommend = !words_.has_strategy && change.confirmed_plan.empty();
+  // A dry run shows the strategy that apply takes, also if another one is better.
+  change.advise = words_.is_dry_run && words_.places.json && !change.source.restores();
+  change.recommend = !words_.is_dry_run && !words_.has_strategy && change.confirmed_plan.empty() &&
+                     !change.source.restores();
   RETURN_IF_ERROR(RunPipeline());
   return words_.out.empty() ? Status() : SavePlan();
 }
@@ -124,7 +124,6 @@ Status Conversation::Prepare(session::Command command) {
   request_ = *std::move(request);
   request_->diagnose = command_ != session::Command::kUndo;
   request_->kept_findings = std::make_shared<session::KeptFindings>();
-  request_->change.recommend = request_->change.source.restores() && is_for_person();
   if (request_->disk) request_->disk->unlocked = &unlocked_;
   return {};
 }
@@ -156,7 +155,7 @@ std::string Options(const OwnNames& own) {
   return fmt::format("--name {} --peer-url {}", ShellWord(own.name), own.peer_url);
 }
 
-// Two refusals only lack something that a person sees before the prompt. Each is answered once.
+// Two refusals only lack something that the plan then shows. Each is answered once.
 Status Conversation::RunPipeline() {
   StageLines lines(talk_, /*brief=*/!words_.places.verbose, !words_.places.progress.empty());
   Status status;
@@ -165,7 +164,7 @@ Status Conversation::RunPipeline() {
     status = session::Run(*request_, lines, outcome_);
   } while (!status &&
            (LeaveConsentToPrompt(status.error()) || UseNamesOfThisMachine(status.error())));
-  if (own_) outcome_.added = Options(*own_) + (outcome_.added.empty() ? "" : " ") + outcome_.added;
+  if (own_) outcome_.added = Options(*own_);
   return status;
 }
 
@@ -188,12 +187,12 @@ bool Conversation::LeaveConsentToPrompt(const Error& refusal) {
   return asks_for_loss_ = true;
 }
 
-// For a restore on a machine where nothing names the member.
+// For a restore on a machine where nothing names the member. A disk belongs to another machine.
 bool Conversation::UseNamesOfThisMachine(const Error& refusal) {
   etcd::PlanOptions& options = request_->change.options;
   const bool lacks_names = refusal.code == "no-name" && request_->change.source.restores() &&
                            options.name.empty() && options.peer_urls.empty();
-  if (!is_for_person() || !lacks_names || HasOwnSettings(outcome_)) return false;
+  if (request_->disk || !lacks_names || HasOwnSettings(outcome_)) return false;
   own_ = NamesOfThisMachine();
   if (!own_) return false;
   options.name = own_->name;

@@ -140,12 +140,13 @@ TEST_CASE("InitializeRestoresADirectoryThatIsDamagedAndOnlyOnce") {
   REQUIRE(answer.status == 0);
   CHECK(answer.document["initialize"]["state"] == "corrupt");
   CHECK(answer.document["initialize"]["restored"] == true);
-  CHECK(answer.document["initialize"]["revision"] == 61);
+  const std::uint64_t bumped = answer.document["initialize"]["revision"];
+  CHECK((bumped > etcd::kRevisionUnit && bumped % etcd::kRevisionUnit == 61));
   answer = scene.Do(scene.survivor.data(), {"--validation", "full", "--yes"});
   CHECK(answer.status == 0);
   CHECK(answer.document["initialize"]["state"] == "valid");
   CHECK(answer.document["initialize"]["restored"] == false);
-  CHECK(answer.document["initialize"]["backend_revision"] == 61);
+  CHECK(answer.document["initialize"]["backend_revision"] == bumped);
   CHECK(Ask({"undo", "--data-dir", scene.survivor.data(), "--yes"}).status == 0);
   CHECK(TreeOf(scene.survivor.data()) == before);
 }
@@ -211,15 +212,16 @@ TEST_CASE("InitializeNeverRestoresIntoAWrongVolume") {
 TEST_CASE("InitializeRestoresWhatIsBehindItsBackup") {
   Initializing scene;
   const std::string data = (scene.survivor.directory.path() / "new.etcd").string();
-  REQUIRE(
-      scene.Do(data, {"--name", "cp-0", "--peer-url", "http://10.0.0.1:2380", "--yes"}).status ==
-      0);
+  REQUIRE(scene
+              .Do(data, {"--name", "cp-0", "--peer-url", "http://10.0.0.1:2380",
+                         "--bump-revision=0", "--yes"})
+              .status == 0);
   scene.BackupReachesFurther();
   auto answer = scene.Do(data, {});
   CHECK(answer.status == 6);
   CHECK(answer.document["initialize"]["state"] == "behind-backup");
   const auto reached = answer.document["initialize"]["backup_revision"];
-  answer = scene.Do(data, {"--yes"});
+  answer = scene.Do(data, {"--bump-revision=0", "--yes"});
   CHECK(answer.status == 0);
   CHECK(answer.document["initialize"]["revision"] == reached);
   answer = scene.Do(data, {"--yes"});
@@ -407,7 +409,7 @@ TEST_CASE("InitializeTakesTheOptionsOfEtcdbrctl") {
   CHECK(ran.status == 0);
   CHECK(ran.errors.contains("--embedded-etcd-quota-bytes is not needed"));
   CHECK(ran.errors.contains("--snapstore-temp-directory is not needed"));
-  CHECK(Parsed(ran)["initialize"]["revision"] == 61);
+  CHECK(Parsed(ran)["initialize"]["revision"].get<std::uint64_t>() % etcd::kRevisionUnit == 61);
   CHECK(Parsed(ran)["initialize"]["plan"]["survivor"]["name"] == "main-0");
   CHECK(Ask({"initialize", data, "--storage-provider=Local", "--store-prefix=new"}).status == 0);
   CHECK(Ask({"initialize", data, "--storage-provider=FTP"}).document["error"]["code"] ==

@@ -95,13 +95,14 @@ RescueWords CompleteWords(RescueWords words, const Typed& typed) {
 Result<session::Request> RequestFor(session::Command command, const RescueWords& words) {
   if (!words.plan_file) return Fail(words.plan_file.error());
   // A script may run on another machine than it was meant for.
-  if (words.is_guess && words.yes) {
+  if (words.is_guess && words.yes && !words.is_dry_run) {
     return Fail(ErrorKind::kUsage, "no-target",
                 "--yes requires an explicit target, and none was given",
                 "specify the data directory on the command line");
   }
   ASSIGN_OR_RETURN(auto request, MakeRequest(words.places));
   request.command = command;
+  request.is_unattended = words.yes;
   if (!words.out.empty()) NameInFull(request);
   if (!words.hash_at.empty()) {
     char* end = nullptr;

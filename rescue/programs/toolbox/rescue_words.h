@@ -13,6 +13,7 @@ struct RescueWords {
   std::string hash_at;  // "81234" or "81234:80000"
   std::string out;      // a file for the plan
   bool yes = false;
+  bool is_dry_run = false;
   bool has_strategy = false;    // it was named
   bool is_guess = false;        // nobody has named the place: --yes does not take it
   Status plan_file;             // `apply FILE`: whether that could be read

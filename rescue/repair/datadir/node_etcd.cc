@@ -27,8 +27,6 @@ etcd::NodeEtcd EtcdOfNode(const Target& target) {
 
 etcd::NodeEtcd EtcdForRestore(const Target& target) {
   etcd::NodeEtcd etcd = EtcdOfNode(target);
-  etcd.has_sidecar =
-      target.places.host.kind->name == "gardener" || LastName(RealPathOf(target)) == "new.etcd";
   if (!target.node) return etcd;
   const node::Layout& layout = target.node->layout;
   if (layout.user && ::geteuid() == 0) etcd.owner = {layout.user->uid, layout.user->gid};

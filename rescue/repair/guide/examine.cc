@@ -175,7 +175,7 @@ std::vector<std::string> LossesInBackups(const Examined& examined, const session
 }
 
 session::ChangeRequest ChangeToRestore(const Examined& examined, session::Source source) {
-  session::ChangeRequest change{.source = std::move(source), .recommend = true};
+  session::ChangeRequest change{.source = std::move(source)};
   change.options.strategy = etcd::Strategy::kRestore;
   change.options.accept_loss = true;  // The confirmation states it, and asks for its acceptance.
   change.options = session::WithAlarmsCured(change.options, examined.look);

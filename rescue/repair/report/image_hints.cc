@@ -99,13 +99,13 @@ constexpr ImageHint kImageHints[] = {
      "attach the disk of a member that has data, or restore a backup[; if the data directory is "
      "elsewhere on this disk, name it with <--data-dir>]"},
     {"across-file-systems mount-point unsupported build-tree too-many-journals nothing-applied "
-     "tail-too-large plan-too-large",
+     "tail-too-large plan-too-large needs-compaction",
      kReplace,
      "choose another strategy or disk, or attach the disk to a Linux VM, and use the etcd-rescue "
      "package there"},
     {"corrupt-sector", kKeep, "rescue the disk with the wizard, which asks for your consent"},
     {"better-copy survivor-removed unknown-version managed-etcd members-answer certificates-ended "
-     "log-tail-unlike-torn ephemeral-data",
+     "dns-failure log-tail-unlike-torn ephemeral-data",
      kKeep, "rescue the disk of another member, or restore a backup"},
     {"loss-not-accepted", kReplace,
      "attach the disks of the other members, which may have the lost writes[; to go on without "
@@ -124,7 +124,7 @@ constexpr ImageHint kImageHints[] = {
      "store-too-large no-backup-disk bad-store",
      kKeep, "choose another backup, or another revision"},
     {"no-backup not-found bad-path not-a-file exists inside-member several-clusters data-directory "
-     "backup-unfinished",
+     "backup-unfinished backup-untrusted",
      kReplace,
      "check the path, and enter another one. A backup is a snapshot file or a directory of backups "
      "on an attached disk"},

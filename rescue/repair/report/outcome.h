@@ -118,10 +118,10 @@ struct Planned : Inspected {
   Steps into_place;  // takes the place of starting etcd, if the node's etcd reads another directory
   // The members that earlier rescues have removed, and that have not come back yet.
   std::vector<raftlog::Member> missing_before;
-  // Of a restore: the time and revision of the backup, and the recommended options that were added.
+  // Of a restore: the time and revision of the backup.
   std::optional<backup::Moment> backup;
   std::string chosen_snapshot;  // of several in a directory: "etcd-2.db (newest of 2)"
-  std::string added;
+  std::string added;            // the options for a name and a peer URL that are this machine's
   bool may_lack_certificates = false;  // of the backup's K3s, RKE2 or k0s cluster
   std::string archive;                 // the backup's path, if it is a gzip file on the node
 };

@@ -33,6 +33,7 @@ Status ApplyGate::Check(const Request& request, const datadir::Target& target,
                                 .compacts = options.compact,
                                 .accepts_loss = options.accept_loss,
                                 .writes = planned.plan && !planned.plan->nothing_to_do(),
+                                .is_unattended = request.is_unattended,
                                 .accepted = options.accepted};
   auto permit = causes::MayApply(observed_->observations, intent);
   // `plan --from` is also the way to examine a backup while the cluster works.

@@ -59,8 +59,7 @@ class WayFinder {
     etcd::NodeEtcd node = old_.node;
     node.name = "default";
     node.peer_urls = {"http://localhost:2380"};
-    const auto restore =
-        backup::PlanRestoreFrom(*target_.data, &old_, source, options, /*recommend=*/false, node);
+    const auto restore = backup::PlanRestoreFrom(*target_.data, &old_, source, options, node);
     if (restore) return AddRestore(source, *restore, is_older);
     ways_.emplace_back(UncomparedRestore(source)).is_superseded = is_older;
     return Fail(restore.error());

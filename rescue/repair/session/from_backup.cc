@@ -294,9 +294,8 @@ Result<std::string> FromElsewhere::Plan(const Context& context, Place& place, Pl
   const ChangeRequest& change = context.request.change;
   const auto make_plan = [&]() -> Status {
     member.bump_basis = *bump_basis_;
-    ASSIGN_OR_RETURN(restore_,
-                     backup::PlanRestoreFrom(*finished, old, source_, member, change.recommend,
-                                             datadir::EtcdForRestore(target)));
+    ASSIGN_OR_RETURN(restore_, backup::PlanRestoreFrom(*finished, old, source_, member,
+                                                       datadir::EtcdForRestore(target)));
     if (member_base_) backup::ExplainMemberBase(*member_base_, restore_);
     restore_.plan.edits.insert(restore_.plan.edits.begin(), first.begin(), first.end());
     if (restore_.plan.database.compaction)
@@ -335,7 +334,6 @@ Result<std::string> FromElsewhere::Plan(const Context& context, Place& place, Pl
               "member's data]"));
   }
   result.backup = source_.moment;
-  result.added = restore_.added;
   result.may_lack_certificates = MayLackCertificates(target, restore_);
   if (target.volume == nullptr && source_.base_path.ends_with("gz")) {
     std::error_code error;  // The path stays empty if the operator has named a disk.

@@ -158,24 +158,16 @@ TEST_CASE("ABackupIsRestoredBesideTheOldMemberAndUndone") {
   CHECK(testing::TreeOf(*old.Files()) == before);
   REQUIRE(scene.outcome.plan);
   CHECK(scene.outcome.plan->edits.size() == 4);
-  bool recommends = false;
-  for (const auto& warning : scene.outcome.plan->warnings) {
-    recommends = recommends || warning.text().contains("000000000 --mark-compacted");
-  }
-  CHECK(recommends);
-  // A program gets what it always got; who is asked first gets what is recommended, or says 0.
   const std::uint64_t revision = scene.outcome.backup->revision;
-  CHECK(scene.outcome.plan->database.revision_after == revision);
-  scene.request.change.recommend = true;
-  REQUIRE(scene.Do(kPlan, old.data()));
   const std::uint64_t bump = scene.outcome.plan->database.revision_after - revision;
   CHECK(bump > 0);
   CHECK(bump % etcd::kRevisionUnit == 0);
-  CHECK(scene.outcome.added == fmt::format("--bump-revision {} --mark-compacted", bump));
   scene.request.change.options.bump_revision = 0;
   REQUIRE(scene.Do(kPlan, old.data()));
   CHECK(scene.outcome.plan->database.revision_after == revision);
-  scene.request.change.recommend = false;
+  CHECK(std::ranges::any_of(scene.outcome.plan->warnings, [](const auto& warning) {
+    return warning.text().contains("moves the revision backwards");
+  }));
   const Status applied = scene.Do(kApply, old.data());
   INFO((applied ? std::string() : applied.error().message));
   REQUIRE(applied);

@@ -141,7 +141,7 @@ constexpr Option kOptions[] = {
      "the member's new peer URL; may be repeated",
      [](Request& request) -> Slot { return &request.change.options.peer_urls; }},
     {"bump-revision", "bump-revision", "N", kExpertsPlan | kForInitialize,
-     "bump the revision by this amount; 0 disables the bump",
+     "bump the revision by this amount instead of the default; 0 disables the bump",
      [](Request& request) -> Slot { return &request.change.options.bump_revision; }},
     {"mark-compacted", "mark-compacted", "", kExpertsPlan | kForInitialize,
      "with --bump-revision, mark older revisions as compacted, so that clients resync",

@@ -22,8 +22,7 @@ using report::Command;
 struct ChangeRequest {
   etcd::PlanOptions options = {};
   Source source = {};
-  // Compare all strategies; and plan what is recommended: instead of options.strategy, and of a
-  // backup where nobody has said by how much the revision is raised.
+  // Compare all strategies; and plan the recommended one instead of options.strategy.
   bool advise = false;
   bool recommend = false;
   // Refuse a backup of another past than the member's.
@@ -107,7 +106,8 @@ struct Request {
   bool reads_keys = false;
   std::shared_ptr<KeptFindings> kept_findings;  // may be null
 
-  bool before_undo = false;  // of kInspect: somebody wants to know what kUndo would take back
+  bool is_unattended = false;  // No operator answers the plan's question, as with --yes.
+  bool before_undo = false;    // of kInspect: somebody wants to know what kUndo would take back
   // Of kInspect, kPlan and a refused kApply: fill in Outcome::diagnosis.
   bool diagnose = false;
   datadir::ClusterAccess access;  // of kDiagnose

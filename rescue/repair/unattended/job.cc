@@ -312,9 +312,7 @@ Status CheckTogether(const json& document, const Job& job, JobUse use) {
     if (!IsOfRestore(option)) continue;
     return BadJob(option.field, "requires the strategy \"restore\"");
   }
-  // By itself only a survivor's revision is raised.
-  if (!job.seal && change.options.mark_compacted && change.options.bump() == 0 &&
-      (change.options.bump_revision || document.contains("backup"))) {
+  if (!job.seal && change.options.mark_compacted && change.options.bump_revision == 0U) {
     return BadJob("mark-compacted", "requires a bump-revision greater than 0");
   }
   if (change.confirmed_plan.find_first_not_of("0123456789abcdef+") != std::string::npos) {
@@ -402,8 +400,7 @@ constexpr std::string_view kFrame = R"({
       {"properties": {"backup": {"required": ["merge"], "properties": {"merge": {"const": true}}}}}]},
     "mark-compacted": {"anyOf": [
       {"required": ["seal"]}, {"properties": {"mark-compacted": {"const": false}}},
-      {"required": ["bump-revision"], "properties": {"bump-revision": {"minimum": 1}}},
-      {"properties": {"bump-revision": false, "backup": false}}]}},
+      {"properties": {"bump-revision": {"minimum": 1}}}]}},
   "oneOf": [
     {"title": "rescue a disk", "required": ["consent"], "not": {"required": ["seal"]}},
     {"title": "seal the secret to this machine's TPM", "required": ["seal"],

@@ -17,6 +17,7 @@ import interrupted
 import keys
 import nfs
 import node_disks
+import one_restore
 import opened
 import other_disks
 import protocol
@@ -502,6 +503,7 @@ CASES = {
     "automation-refusals": automation.refusals,
     "automation-jobs": automation.jobs,
     "automation-emptied-disks": automation.emptied_disks,
+    "automation-one-restore": one_restore.same_plan_everywhere,
     "foreign-disks-are-not-mounted": foreign_disks.never_mounted,
     "automation-by-a-script": automation.run_from_a_script,
     "automation-by-the-protocol": protocol.plan_approve_run_report,

@@ -1,7 +1,6 @@
 """What the program may decide by itself, and what it has to say or ask, with one real member."""
 
 import os
-import pathlib
 import shutil
 
 from bench import check, versions
@@ -106,27 +105,21 @@ def unattended_restores(bench, version):
         revision = scene.run("status", str(data / "member/snap/db"), "--json").json()["status"]["revision"]
         return " ".join(done.stdout.split()), revision
 
-    text, _ = restore(scene.data, "apply", "--from", newest)
+    text, _ = restore(scene.data, "apply", "--from", newest, "--bump-revision=0")
     check("lost changes to users" in text, text)
-    text, revision = restore(scene.data, "apply", "--from", scene.snapshot)
+    text, revision = restore(scene.data, "apply", "--from", scene.snapshot, "--bump-revision=0")
     check(revision == 29 and "lost 17 keys under /orders/" in text and "take a new full snapshot" in text, text)
     done = scene.run("compare", str(scene.data), bench.path("before"), "--json")
     check(done.json()["compare"]["needs_choice"], "the record is about another copy: " + done.describe())
     scene.go_back_to("before")
-    check(restore(scene.data, "apply", "--from", scene.snapshot, "--mark-compacted")[1] > 10**9, "no bump")
+    check(restore(scene.data, "apply", "--from", scene.snapshot)[1] > 10**9, "no bump")
     done = scene.run("compare", str(scene.data), bench.path("before"), "--json")
     check(done.json()["compare"]["recommended"] == str(scene.data), "our own restore does not stand: " + done.describe())
 
     (scene.data / "member").rename(scene.data / "member.bak")
     text, revision = restore(scene.data, "initialize", "--from", bench.path("snapshots"))
-    check(revision == 46, text)
-
-    volume = pathlib.Path(bench.path("volume"))
-    shutil.copytree(bench.path("before"), volume / "new.etcd")
-    (volume / "safe_guard").write_text("shoot--a")
-    text, revision = restore(volume / "new.etcd", "apply", "--from", scene.snapshot)
-    check(revision > 10**9, "the sidecar would reverse this: " + text)
-    return "each restore states its loss, and is bumped only where that is asked for or needed"
+    check(revision > 10**9 and revision % 10**9 == 46, text)
+    return "each restore states its loss, and is bumped unless that is turned off"
 
 
 def groups():

@@ -116,7 +116,7 @@ def merge_after_restore(bench, version):
     """The member goes back to the first backup, so the second one has a discarded history."""
     scene = Scene(bench, version)
     discarded = scene.save("2.db")
-    for bump in ([], ["--mark-compacted"]):
+    for bump in (["--bump-revision=0"], []):
         scene.member.kill()
         shutil.rmtree(scene.data)
         scene.say(0, "apply", "--from", scene.backup, "--yes", "--name", NAME, "--peer-url", scene.member.peer_url, *bump)

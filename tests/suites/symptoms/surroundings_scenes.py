@@ -56,6 +56,11 @@ def slow_name_servers(lab):
     write_file("/etc/resolv.conf", silent + "options timeout:1\n")
     diagnosis = lab.rescue.run("diagnose", own.data, "--json").json()["diagnosis"]
     check("DNS server fails" in diagnosis["cluster"] and diagnosis["causes"][0]["cure"] != "apply", str(diagnosis))
+    error = lab.rescue.run("apply", own.data, "--yes", "--json").json().get("error", {})
+    check(error.get("code") == "dns-failure", "while the DNS server fails, apply gives %s" % error)
+    for words in (("apply", "--accept", "dns-failure"), ("undo",)):
+        done = lab.rescue.run(*words, own.data, "--yes")
+        check(done.status == 0, done.describe())
 
     # A corrupt member needs a repair, so now its advice depends on the others.
     os.truncate(own.data + "/member/snap/db", 0)

@@ -185,13 +185,13 @@ def who_has_to_wait_is_told(bench):
 
 
 def a_backup_has_its_date(bench):
-    """And what the plan recommends is what is done, unless somebody says otherwise; programs get what they always got."""
+    """A person and a script both get the revision bump."""
     made = time.gmtime(time.time() - 75 * 3600)
     data, backup = bench.survivor(), bench.path(time.strftime("snapshot_%Y-%m-%d_%H%M%S.db", made))
     check(bench.run("snapshot", "save", "--data-dir", data, "--out", backup).returncode == 0, "snapshot save")
     dated = time.strftime("backup of %-d %B ", made)
     plan = bench.run("plan", data, "--from", backup).stdout
-    check(dated in plan and "3 days old" in plan and "000000000 --mark-compacted" in plan, plan)
+    check(dated in plan and "3 days old" in plan, plan)
     status, record = asked(bench, data, ["apply", "--from", backup], name_of(bench, data) + "\n")
     check(status == 0 and record.count(dated.encode()) == 2, "exit %s: %r" % (status, record[-700:]))
     for words in (["report", data], ["backups", "--from", backup]):
@@ -201,7 +201,7 @@ def a_backup_has_its_date(bench):
         if words:
             check(bench.run(*words, data).returncode == 0, "apply --yes")
         revisions.append(json.loads(bench.run("inspect", data, "--json").stdout)["survivor"]["revision"])
-    check(revisions[0] > 1000000000 > revisions[1], "revisions %s" % revisions)
+    check(min(revisions) > 1000000000, "revisions %s" % revisions)
     return "revision %d for a person, %d for a program" % tuple(revisions)
 
 
