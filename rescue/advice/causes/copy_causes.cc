@@ -96,6 +96,10 @@ Detected BetterCopy(const Situation& s) {
     cause.details = {"it " + DescribeAge(*better->copy) + ", and lacks all later writes"};
     if (rival.empty() && LacksUsableData(s)) rival = "the data of a backup or another member";
   }
+  if (better->copy->is_untrusted) {
+    cause.details.emplace_back("a user other than root and etcd's could have written it");
+    if (rival.empty()) rival = "the current data";
+  }
   if (rival.empty()) return cause;
   cause.summary = fmt::format(
       "{} has other data in a directory that was set aside, and only one can be kept.", s.name);

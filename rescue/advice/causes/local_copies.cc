@@ -129,7 +129,7 @@ const OtherCopy* FindBaseCopy(const Observations& seen) {
   }
   std::vector<const OtherCopy*> candidates;
   for (const OtherCopy& copy : seen.copies) {
-    if (!copy.is_partial) candidates.push_back(&copy);
+    if (!copy.is_partial && !copy.is_untrusted) candidates.push_back(&copy);
   }
   const auto base = CompareWithOwn(seen, candidates).standings[0].base;
   return base ? candidates[*base - 1] : nullptr;

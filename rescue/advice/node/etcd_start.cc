@@ -3,6 +3,7 @@
 #include "rescue/advice/node/accounts.h"
 #include "rescue/advice/node/address.h"
 #include "rescue/advice/node/docker.h"
+#include "rescue/advice/node/moved_manifest.h"
 #include "rescue/advice/node/program_settings.h"
 #include "rescue/advice/node/settings_files.h"
 #include "rescue/advice/node/unit.h"
@@ -14,20 +15,6 @@ namespace {
 constexpr std::string_view kServices = "/etc/systemd/system";
 
 constexpr std::string_view kContainerClients[] = {"docker", "podman", "nerdctl"};
-
-// Where people put a static pod's manifest to stop it; the first is what this program tells them.
-constexpr std::string_view kMovedTo[] = {
-    "/root",
-    "/etc/kubernetes",
-    "/etc/kubernetes/*",
-    "/tmp",
-    "/home/*",
-    "/var/tmp",
-    "/home/core/assets/manifests-stopped",  // OpenShift's own script
-    "/root/*",
-    "/home/*/*",
-    "/opt",
-    "/srv"};
 
 // kubelet starts a pod from every file of its folder, whatever it is called.
 void ReadFolder(const NodeFiles& files, const NodeKind& kind, Said& said) {
@@ -57,49 +44,6 @@ void ReadFolder(const NodeFiles& files, const NodeKind& kind, Said& said) {
                       Printable(node_path), Printable(other->data_dir)));
     }
   }
-}
-
-// Returns the node's path of the directory `place` of the view, which matches `pattern`.
-std::string NodePathOf(std::string_view pattern, std::string_view place) {
-  if (!pattern.ends_with("/*")) return std::string(pattern);
-  // Only the last names of a pattern are wildcards.
-  return JoinPath(NodePathOf(ParentPath(pattern), ParentPath(place)), LastName(place));
-}
-
-// `path` is in the view, and its directory matches the pattern `folder`.
-void TakeMovedManifest(const NodeFiles& files, std::string_view folder, const std::string& path,
-                       Manifest manifest, Said& said) {
-  said.path = path;
-  said.manifest = std::move(manifest);
-  said.host.moved_manifest = {JoinPath(NodePathOf(folder, ParentPath(path)), LastName(path)),
-                              files.Shown(path)};
-}
-
-// A manifest that was put aside as "etcd.yaml.bak", say. Where several name different directories,
-// nobody knows which of them etcd used last.
-void ReadRenamed(const NodeFiles& files, const NodeKind& kind, Said& said) {
-  std::map<std::string, std::string> named;  // data directories, and who names them
-  for (const std::string_view folder : kMovedTo) {
-    for (const std::string& place : files.PathsOf(folder)) {
-      for (const DirectoryEntry& entry : EntriesOf(files.view(), place)) {
-        const std::string path = JoinPath(place, entry.name);
-        if (entry.type != FileType::kRegular || !entry.name.contains("etcd")) continue;
-        auto manifest = ReadManifest(files.view(), path, kind.form, files.Shown(path));
-        if (!manifest || manifest->data_dir.empty()) continue;
-        const std::string data = HostPath(*manifest, manifest->data_dir).value_or("");
-        named.try_emplace(data, fmt::format("{} specifies {}", files.Shown(path), data));
-        TakeMovedManifest(files, folder, path, *std::move(manifest), said);
-      }
-    }
-  }
-  if (named.size() < 2) return;
-  std::ranges::copy(std::views::keys(named), std::back_inserter(said.candidates));
-  said.path.clear();
-  said.manifest.reset();
-  said.host.moved_manifest = {};
-  said.warnings.push_back(
-      fmt::format("cannot determine which data directory etcd uses: {}",
-                  Printable(fmt::format("{}", fmt::join(std::views::values(named), ", ")))));
 }
 
 // Bottlerocket's /etc is made anew at each start, from settings that lie on its disk.
@@ -183,17 +127,6 @@ void FindManifestDirectory(const NodeFiles& files, Node& host) {
   host.manifest.value = JoinPath(folder, LastName(host.manifest.value));
   host.manifest_directory.value = folder;
   if (const auto path = files.Find(folder)) host.manifest_directory.source = files.Shown(*path);
-}
-
-void ReadMovedManifest(const NodeFiles& files, const NodeKind& kind, Said& said) {
-  for (const std::string_view folder : kMovedTo) {
-    const std::string pattern = JoinPath(folder, LastName(said.host.manifest.value));
-    auto manifest = ReadNodeFile(files, pattern, kind.form);
-    const auto path = files.Find(pattern);
-    if (manifest && path)
-      return TakeMovedManifest(files, folder, *path, *std::move(manifest), said);
-  }
-  ReadRenamed(files, kind, said);
 }
 
 void ReadPod(const NodeFiles& files, const NodeKind& kind, Said& said) {

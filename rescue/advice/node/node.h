@@ -82,6 +82,7 @@ struct Node {
   NodeField manifest = {};
   NodeField manifest_directory = {};  // kubelet's; known if it was seen
   NodeField moved_manifest = {};      // where the manifest is, if it is not in that directory
+  std::string manifest_doubt = {};    // names the moved files if the operator has to choose one
   NodeField pod_container = {};       // the name of etcd's container in the pod
   bool has_other_etcds = false;       // their containers may have the same name
   int process = 0;                    // of the running etcd

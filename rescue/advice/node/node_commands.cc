@@ -254,6 +254,10 @@ StartAdvice HowToStart(const Node& node, std::string_view member_name) {
                     "file, run `docker compose up -d SERVICE` in its directory",
                     Printable(node.unused_volume.value, 100))};
   }
+  if (!node.manifest_doubt.empty()) {
+    return {fmt::format("check which manifest is etcd's, and move it to {}; {}",
+                        ShellWord(node.manifest.value), node.manifest_doubt)};
+  }
   if (IsStaticPod(*node.kind) && !node.manifest.is_known()) {
     if (!node.lacks_manifest()) return {"if its manifest was moved away, move it back"};
     return {fmt::format("its manifest was not found, so put it back into {}",

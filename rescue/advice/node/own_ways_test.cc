@@ -198,7 +198,7 @@ TEST_CASE("What does not say where its etcd is, is named") {
       {"var/lib/etcd",
        {{"root/etcd.yaml.old", WithDataDir("/inside", "/data/a")},
         {"root/etcd.yaml.older", WithDataDir("/inside", "/data/b")}},
-       "cannot determine which data directory etcd uses: root/etcd.yaml.old specifies /data/a, "
+       "cannot determine which manifest etcd uses: root/etcd.yaml.old specifies /data/a, "
        "root/etcd.yaml.older specifies /data/b"}};
   for (const Silent& silent : all) {
     INFO(silent.said);

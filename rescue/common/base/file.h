@@ -25,6 +25,11 @@ struct Attributes {
   bool operator==(const Attributes&) const = default;
 };
 
+// Returns whether only root and `user` can write the file. With an ACL, the group's bits are its mask.
+inline bool IsOnlyWritableBy(const Attributes& file, std::uint32_t user) {
+  return (file.uid == 0 || file.uid == user) && (file.mode & 022) == 0;
+}
+
 // Nanoseconds since 1970-01-01 UTC. 64 bits end in the year 2262, file systems do not.
 using TimeNs = __int128;
 inline constexpr TimeNs kNsPerSecond = 1'000'000'000;

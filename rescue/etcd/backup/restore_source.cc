@@ -77,12 +77,31 @@ Status NoteOthers(const std::vector<PassedOver>& unlisted, const Chain& chain, S
   return {};
 }
 
+// In a directory such as /tmp, any user can add a backup that seems to be the newest.
+Status RefuseOtherUsersFiles(const Source& source) {
+  constexpr std::uint32_t kShared = 01002;  // sticky, and writable by all
+  const auto root = source.beside->Stat(source.root);
+  if (!root || (root->attributes.mode & kShared) != kShared) return {};
+  for (const StoreObject& object : source.store->objects) {
+    std::string top = object.path;
+    while (!top.empty() && ParentPath(top) != source.root) top = ParentPath(top);
+    ASSIGN_OR_RETURN(const FileStatus status, source.beside->Stat(top));
+    if (IsOnlyWritableBy(status.attributes, root->attributes.uid)) continue;
+    return Fail(ErrorKind::kRefused, "backup-untrusted",
+                fmt::format("a user other than root could have written {}",
+                            Printable(NameBelow(source.label, source.root, top), 400)),
+                "specify the snapshot file itself, or a directory that is not open to all users");
+  }
+  return {};
+}
+
 Status OpenStore(const std::string& path, Source& source) {
   ASSIGN_OR_RETURN(Catalogue catalogue, ListStore(*source.beside, path, source.label));
   const std::vector<PassedOver> unlisted = catalogue.passed_over;
   ASSIGN_OR_RETURN(Store store, OnlyStore(std::move(catalogue)));
   source.root = path;
   source.store = std::make_shared<const Store>(std::move(store));
+  RETURN_IF_ERROR(RefuseOtherUsersFiles(source));
   ASSIGN_OR_RETURN(const Chain chain, Choose(source, *source.store));
   RETURN_IF_ERROR(TakeChain(chain, source));
   return NoteOthers(unlisted, chain, source);

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <spawn.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -16,8 +17,6 @@
 
 namespace rescue::rejoin {
 namespace {
-
-constexpr std::uint64_t kMaxManifestBytes = 16 * kMiB;
 
 bool RunQuietly(std::vector<std::string> words) {
   std::vector<char*> arguments;
@@ -109,8 +108,15 @@ bool StartUnit(const std::string& unit) {
 //  3. The original is removed, and its directory is synced.
 Status MoveManifestAcross(FileSystem& source, const std::string& from, FileSystem& destination,
                           const std::string& to) {
-  ASSIGN_OR_RETURN(const Bytes content, ReadWhole(source, from, kMaxManifestBytes));
-  ASSIGN_OR_RETURN(const FileStatus status, source.Stat(from));
+  // The owner of its directory may have replaced it since the plan, and may do so at any moment.
+  ASSIGN_OR_RETURN(const auto file, source.Open(from));
+  ASSIGN_OR_RETURN(FileStatus status, source.Stat(from));
+  if (struct stat opened{}; ::fstat(file->descriptor(), &opened) == 0)
+    status.attributes = {.mode = opened.st_mode & 0777, .uid = opened.st_uid, .xattrs = {}};
+  if (!IsOnlyWritableBy(status.attributes, 0) || file->size() > node::kMaxManifestBytes) {
+    return Fail(ErrorKind::kRefused, "manifest-unclear", "it has been replaced since the plan");
+  }
+  ASSIGN_OR_RETURN(const Bytes content, ReadExactly(*file, 0, file->size()));
   const std::string hidden = "." + to;
   if (Status removed = destination.Remove(hidden); !removed && !IsNotFound(removed.error())) {
     return removed;
@@ -127,12 +133,7 @@ Status MoveManifestBack(const std::string& from, const std::string& to) {
   ASSIGN_OR_RETURN(const bool is_back, Exists(*destination, LastName(to)));
   if (is_back) return {};
   ASSIGN_OR_RETURN(const auto source, RealFileSystem::OpenRoot(ParentPath(from) + "/"));
-  if (!RenameAt(AT_FDCWD, from, AT_FDCWD, to, RenameMode::kKeepTarget)) {
-    if (errno != EXDEV) return FailErrno("rename", from, errno);
-    return MoveManifestAcross(*source, LastName(from), *destination, LastName(to));
-  }
-  RETURN_IF_ERROR(destination->SyncDirectory(""));
-  return source->SyncDirectory("");
+  return MoveManifestAcross(*source, LastName(from), *destination, LastName(to));
 }
 
 Step HowToStart(const datadir::Target& target) {

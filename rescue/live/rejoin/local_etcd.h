@@ -26,7 +26,8 @@ bool StartContainer(const std::vector<std::string>& command);
 
 // Moves a static pod's manifest back, unless `to` exists. Both paths are absolute.
 Status MoveManifestBack(const std::string& from, const std::string& to);
-// The same between two file systems. A power cut leaves the whole file in at least one of them.
+// Does that by copying the file, if only root could have written it. A power cut leaves the whole
+// file in at least one of the two directories.
 Status MoveManifestAcross(FileSystem& source, const std::string& from, FileSystem& destination,
                           const std::string& to);
 

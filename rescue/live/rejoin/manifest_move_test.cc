@@ -22,5 +22,14 @@ TEST_CASE("AManifestThatWasMovedAcrossFileSystemsSurvivesAPowerCut") {
   CHECK(!home.Stat("etcd.yaml"));
 }
 
+TEST_CASE("AManifestThatAnotherUserHasReplacedSinceThePlanStaysWhereItIs") {
+  rescue::testing::MemoryFileSystem home;
+  rescue::testing::MemoryFileSystem manifests;
+  home.AddFile("etcd.yaml", AsBytes("kind: Pod"), {.mode = 0600, .uid = 1000, .xattrs = {}});
+  CHECK(MoveManifestAcross(home, "etcd.yaml", manifests, "etcd.yaml").error().code ==
+        "manifest-unclear");
+  CHECK(manifests.List("").value().empty());
+}
+
 }  // namespace
 }  // namespace rescue::rejoin

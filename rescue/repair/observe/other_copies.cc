@@ -6,6 +6,7 @@
 #include "rescue/advice/node/local_members.h"
 #include "rescue/common/base/linked_files.h"
 #include "rescue/etcd/compare/read_keys.h"
+#include "rescue/repair/datadir/etcd_user.h"
 #include "rescue/repair/datadir/rejoin_marker.h"
 #include "rescue/repair/datadir/set_aside.h"
 #include "rescue/repair/observe/observe.h"
@@ -143,6 +144,18 @@ class CopyReader {
     return own && AgeOfData(data) > *own + kAbandonedAfter;
   }
 
+  // Other users may be able to create directories beside the data directory.
+  bool IsProtected(const FileView& data) const {
+    const std::uint32_t user = datadir::EtcdUidOf(target_);
+    const std::string_view paths[] = {"member", etcd::kSnapDirectory, etcd::kBackendPath,
+                                      etcd::kLogDirectory};
+    return std::ranges::all_of(paths, [&](std::string_view path) {
+      auto status = data.Stat(path);
+      if (status) status->attributes.mode &= ~020U;  // A pod's volume belongs to its fsGroup.
+      return !status || IsOnlyWritableBy(status->attributes, user);
+    });
+  }
+
   bool IsOfUnfinishedRejoin(const datadir::SetAside& aside) const {
     return aside.origin == Origin::kRejoin &&
            std::ranges::any_of(seen_.access.rejoin_markers, [&](const std::string& marker) {
@@ -176,6 +189,7 @@ class CopyReader {
     }
     copy.is_given_up = copy.is_given_up || (data && IsAbandoned(**data));
     if (data) copy.age = AgeOfData(**data);
+    copy.is_untrusted = copy.is_outside && data && !IsProtected(**data);
     copy.is_partial = aside.origin == Origin::kPartialRestore;
     copy.put_back = datadir::PutBackSteps(target_, aside);
     copies_.push_back(std::move(copy));
