@@ -25,7 +25,7 @@ Steps RemovalOf(const Situation& s, const raftlog::Member& member, std::string s
 // Returns how another member falls short, seen from one that serves, or an empty string.
 std::string DescribeAbsence(const Situation& s, const MemberState& other) {
   if (IsUnstarted(other.member) && other.reach <= Reach::kDown) return {};
-  if (compat::Contains(s.foreign, other.member)) return {};
+  if (compat::Contains(s.foreign, other.member) || !other.fault.empty()) return {};
   if (other.is_peer_port_blocked) return "cannot be reached on its peer port";
   switch (other.reach) {
     case Reach::kUnreachable:
@@ -168,6 +168,17 @@ Detected HiddenLearner(const Situation& s) {
   if (is_self) return WithRejoin(s, std::move(cause));
   cause.steps = DiagnoseOn(other->member);
   return cause;
+}
+
+Detected MemberUnreadable(const Situation& s) {
+  const auto other =
+      std::ranges::find_if(s.others, [](const MemberState& it) { return !it.fault.empty(); });
+  const MemberState& state = other == s.others.end() ? s.self : *other;
+  if (state.fault.empty()) return {};
+  return Cause{.severity = Severity::kDegraded,
+               .summary = fmt::format("etcd on {} {}.", NameOf(state.member), state.fault),
+               .evidence = state.reads.is_no() ? "it served reads before, and no longer does" : "",
+               .steps = DiagnoseOn(state.member)};
 }
 
 Detected MemberDown(const Situation& s) {

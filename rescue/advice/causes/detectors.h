@@ -62,6 +62,7 @@ Detected QuorumLost(const Situation& s);
 Detected PeersUnresolved(const Situation& s);
 Detected Learner(const Situation& s);
 Detected HiddenLearner(const Situation& s);
+Detected MemberUnreadable(const Situation& s);
 Detected MemberDown(const Situation& s);
 
 // start_causes.cc: etcd exits, or is not started, although its data is intact.

@@ -228,6 +228,20 @@ void MentionOtherData(const Situation& s, Cause& cause) {
   std::ranges::copy(lines, std::back_inserter(cause.details));
 }
 
+std::string DescribeComparison(const Observations& seen) {
+  if (!compat::Contains(seen.checked, "hashes") && !compat::Contains(seen.unchecked, "hashes"))
+    return {};
+  Members compared;
+  Members left_out;
+  for (const MemberState& other : seen.others) {
+    if (other.member.id == 0 || other.member.is_learner) continue;
+    (HaveSameData(seen.self, other).is_unknown() ? left_out : compared).push_back(other.member);
+  }
+  if (compared.empty()) return "hash not compared with " + NamesOf(left_out, " or ");
+  return "hash compared with " + NamesOf(compared, " and ") +
+         (left_out.empty() ? "" : ", but not with " + NamesOf(left_out, " or "));
+}
+
 }  // namespace
 
 std::string_view Name(Severity severity) {
@@ -244,6 +258,7 @@ Diagnosis Diagnose(const Observations& observations) {
   diagnosis.serves = situation.serves;
   diagnosis.checked = observations.checked;
   diagnosis.unchecked = observations.unchecked;
+  diagnosis.compared = DescribeComparison(observations);
   diagnosis.confirmed_values = observations.data.confirmed_values;
   diagnosis.warning = observations.endpoint_problem;
   if (observations.data.summary.has_failed_guards) diagnosis.warning = etcd::kFailedGuards;
@@ -353,6 +368,7 @@ nlohmann::json ToJson(const Diagnosis& diagnosis) {
   if (!first.if_yes.empty()) document["if_yes"] = rescue::ToJson(first.if_yes);
   if (!diagnosis.confirmed_values.empty())
     document["confirmed_values"] = diagnosis.confirmed_values;
+  if (!diagnosis.compared.empty()) document["compared"] = diagnosis.compared;
   if (!diagnosis.warning.empty()) document["warning"] = diagnosis.warning;
   if (!diagnosis.launch.empty()) document["launch"] = diagnosis.launch;
   if (!diagnosis.data.empty()) document["data"] = diagnosis.data;

@@ -54,6 +54,7 @@ struct Diagnosis {
   bool serves = false;                 // it is proven that this member has a leader
   std::vector<std::string> checked;
   std::vector<std::string> unchecked;
+  std::string compared;  // with which voters this member's hash was compared; empty without any
   std::string confirmed_values;  // empty unless the database was checked
 
   const Cause& first() const { return causes.front(); }

@@ -131,6 +131,25 @@ TEST_CASE("WhileDnsIsDownApplyIsNotNamedEvenAsAnAlternative") {
   CHECK(MayApply(seen, {}).value().warning.starts_with("m2 and m3 were not checked"));
 }
 
+TEST_CASE("AScriptIsRefusedWhileTheDnsServerFails") {
+  Observations seen = Running(Reach::kNoLeader, {Reach::kUnresolved, Reach::kUnresolved});
+  ApplyIntent intent;
+  intent.writes = intent.is_unattended = true;
+  CHECK(MayApply(seen, intent));  // The names do not exist.
+  seen.is_dns_down = true;
+  CHECK(MayApply(seen, intent).error().code == "dns-failure");
+  intent.accepted = {"dns-failure"};
+  CHECK(MayApply(seen, intent));
+}
+
+TEST_CASE("AMemberThatCouldNotHashItsDatabaseIsNamed") {
+  Observations seen = Running(Reach::kHasLeader, {Reach::kHasLeader, Reach::kHasLeader});
+  seen.others.back().fault = "has a corrupt database";
+  const Diagnosis diagnosis = Diagnose(seen);
+  CHECK(!diagnosis.is_healthy());
+  CHECK(diagnosis.first().summary == "etcd on m3 has a corrupt database.");
+}
+
 TEST_CASE("ADistributionReplacesNoMemberWhileTheLeadersDataIsDisputed") {
   const auto next = [](std::initializer_list<std::uint32_t> hashes) {
     constexpr Reach kServes = Reach::kHasLeader;

@@ -51,6 +51,7 @@ struct MemberState {
   bool are_keys_hidden = false;  // it did not show them, for lack of a login or a certificate
   // It has confirmed a read, and still lacks this revision, which another member had before.
   std::optional<std::uint64_t> lacked_revision = {};
+  std::string fault = {};  // seen when it was asked to read its data: "has a corrupt database"
 };
 
 inline bool LacksRevisionOf(const MemberState& member, const MemberState& other) {
@@ -146,8 +147,9 @@ struct OtherCopy {
   bool is_partial = false;       // a sidecar has not finished restoring it, so it is never put back
   // It was replaced on purpose, so it is put back only to take back an unfinished rejoin.
   bool is_given_up = false;
-  Steps put_back = {};                           // make it this member's data; empty on a disk
-  bool is_outside = false;                       // of the data directory
+  Steps put_back = {};        // make it this member's data; empty on a disk
+  bool is_outside = false;    // of the data directory
+  bool is_untrusted = false;  // A user other than root and etcd's could have written it.
   std::optional<std::chrono::seconds> age = {};  // since it was last written
 };
 

@@ -266,6 +266,9 @@ std::vector<Row> MakeRows() {
          "A learner rejects all writes, and all but serializable reads."}}},
       {"hidden-learner", HiddenLearner, "A learner is listed as a voter",
        "It does not count towards quorum. Replace it with `etcd-rescue rejoin`."},
+      {"member-unreadable", MemberUnreadable, "A running member cannot read its database",
+       "Run `diagnose` on that member, which checks every page there. No further member is asked "
+       "for its hash."},
       {"member-down",
        MemberDown,
        "Another member is down, so the cluster has lost redundancy",

@@ -167,6 +167,7 @@ std::vector<Trouble> AllTroubles() {
       [](Observations& seen) { RunWith(Reach::kNoLeader, seen); },
       [](Observations& seen) { RunWith(Reach::kNoAnswer, seen); },
       [](Observations& seen) { RunWith(Reach::kAlive, seen); },
+      [](Observations& seen) { seen.self.fault = "has a corrupt database"; },
       [](Observations& seen) { seen.access.deleted_files = Error(); },
       [](Observations& seen) { seen.access.no_volume = "/data"; },
       [](Observations& seen) { seen.access.other_directory = "/other"; },

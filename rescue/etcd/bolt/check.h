@@ -113,6 +113,9 @@ struct CheckOptions {
   std::size_t max_problems = 100;  // described; all are counted
   std::size_t max_buckets = 1000;  // with statistics of their own; all are checked
   std::size_t max_free_runs = 64;  // listed
+  // Pages that continue for longer are read by themselves later: a mebibyte is long enough for
+  // etcd's largest usual value to lie in the stream, and for a disk to read it at full speed.
+  std::uint64_t window = kMiB;
   // Refuse (kRefused, "bolt-too-large") a file whose summaries would need more than this many
   // bytes.
   std::uint64_t max_memory = std::uint64_t{2} << 30;

@@ -65,11 +65,6 @@ KeyOrder PackedKey::Compare(const PackedKey& a, const PackedKey& b) {
 
 namespace {
 
-// Pages that continue for longer than one window are read by themselves later: a mebibyte is long
-// enough for etcd's largest usual value to lie in the stream, and for a disk to read it at full
-// speed.
-constexpr std::uint64_t kWindow = std::uint64_t{1} << 20;
-
 // Bytes that are read at a time: what is copied out of the page cache should still be in the
 // processor's second-level cache when it is scanned (1 MiB on common servers).
 constexpr std::uint64_t kPiece = std::uint64_t{1} << 18;
@@ -91,7 +86,7 @@ class Surveyor {
         table_(table),
         has_read_(std::move(has_read)),
         page_size_(meta.page_size),
-        window_(std::max(kWindow, page_size_)),
+        window_(std::max(options.window, page_size_)),
         piece_(std::max(kPiece, page_size_)),
         end_(meta.high_water_mark * page_size_),
         memory_(static_cast<std::size_t>(std::min(window_ + piece_, end_))) {}
@@ -189,7 +184,7 @@ class Surveyor {
     if (info.overflow == 0) return true;
     if (info.extent() > window_) return false;
     const std::uint64_t cost = info.element_table_end();
-    if (rescanned_ + cost > kRescan * at + kWindow) return false;
+    if (rescanned_ + cost > kRescan * at + options_.window) return false;
     rescanned_ += cost;
     return true;
   }
@@ -273,7 +268,7 @@ Status Survey(const ReadableFile& file, const Meta& meta, const CheckOptions& op
     const auto has_read = [&](std::uint64_t count) {
       activity.Reach(done += count);
       // Only the caller's own thread may call back.
-      if (part != 0 || !options.progress || done - reported < kWindow) return;
+      if (part != 0 || !options.progress || done - reported < kMiB) return;
       reported = std::min(done.load(), bytes);
       options.progress(reported, bytes);
     };
@@ -301,7 +296,7 @@ Status SurveyEdits(const ReadableFile& file, const Meta& meta, const CheckOption
   }
   // A page near the former end may have been invalid only because it continued beyond that.
   if (pages > earlier_pages) {
-    mark(earlier_pages - std::min(earlier_pages, kWindow / meta.page_size), pages);
+    mark(earlier_pages - std::min(earlier_pages, CheckOptions().window / meta.page_size), pages);
   }
   // A summary also covers the overflow pages.
   for (std::uint64_t page = pages, next_edited = pages; page-- > 0;) {

@@ -350,6 +350,7 @@ void ValueCheck::Report(Readiness& readiness) {
   std::ranges::move(concerns, std::back_inserter(readiness.concerns));
 
   if (seen_.data.is_database_checked) readiness.checked = {"database structure"};
+  readiness.checked.push_back(readiness.diagnosis.compared);
   readiness.checked.push_back(scope_);
   readiness.checked.push_back(seen_.data.confirmed_values);
   for (const ComparedBackup& backup : backups_) {

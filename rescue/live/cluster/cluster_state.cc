@@ -86,14 +86,15 @@ causes::ClusterState ParseClusterState(std::string_view health, std::string_view
   return state;
 }
 
-std::optional<std::uint64_t> AskQuota(const datadir::Target& target, const std::string& url) {
-  constexpr std::chrono::seconds kToTellQuota{5};
+std::optional<std::uint64_t> AskMetric(const datadir::Target& target, const std::string& url,
+                                       std::string_view name) {
+  constexpr std::chrono::seconds kToTell{5};
   http::Client client(
       {.tls = LoadTlsForProbe(ClientTlsFiles(target)),
-       .limits = {.connect = kToTellQuota, .total = kToTellQuota, .max_body = kMaxMetricsBytes}});
+       .limits = {.connect = kToTell, .total = kToTell, .max_body = kMaxMetricsBytes}});
   const auto metrics = client.Send({.origin = url, .path = "/metrics"});
   if (!metrics) return std::nullopt;
-  return ParseSizeMetric(metrics->body, "etcd_server_quota_backend_bytes");
+  return ParseSizeMetric(metrics->body, name);
 }
 
 causes::ClusterState AskClusterState(const datadir::Target& target, const Peer& peer) {

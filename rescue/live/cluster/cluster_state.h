@@ -11,8 +11,9 @@ namespace rescue::live {
 // `peer` has a leader, and should be the leader. What it does not answer stays unknown.
 causes::ClusterState AskClusterState(const datadir::Target& target, const Peer& peer);
 
-// Returns the quota from the metrics at a client URL. Before etcd 3.6, the status lacks it.
-std::optional<std::uint64_t> AskQuota(const datadir::Target& target, const std::string& url);
+// Returns a positive number from the metrics at a client URL, which need no login.
+std::optional<std::uint64_t> AskMetric(const datadir::Target& target, const std::string& url,
+                                       std::string_view name);
 
 // Returns the alarms among the errors of a status: "memberID:4660 alarm:CORRUPT".
 std::vector<etcd::Alarm> ParseAlarms(const std::vector<std::string>& errors);

@@ -1,6 +1,7 @@
 #include "rescue/live/cluster/etcd_client.h"
 
 #include "rescue/common/base/proto.h"
+#include "rescue/etcd/mvcc/streamed_check.h"
 #include "rescue/live/network/client.h"
 
 namespace rescue::live {
@@ -117,14 +118,14 @@ Result<std::string> EtcdClient::LogIn(const std::string& endpoint) const {
   return token;
 }
 
-Result<std::string> EtcdClient::Call(const std::string& endpoint, std::string_view method,
-                                     std::string_view message, Timeout timeout,
-                                     std::optional<std::uint32_t> max_response) {
+Result<std::string> EtcdClient::Call(const std::string& endpoint, GrpcRequest request,
+                                     Timeout timeout) {
   std::unique_lock lock(mutex_);
   const std::string known = tokens_[endpoint];
   const std::string voter = login_endpoint_;
   lock.unlock();
-  auto response = Send(endpoint, {method, message, known, max_response}, timeout);
+  request.token = known;
+  auto response = Send(endpoint, request, timeout);
   if (response || !NeedsLogin(response.error())) return response;
   if (credentials_.user.empty()) {
     lacks_login_ = true;
@@ -136,7 +137,8 @@ Result<std::string> EtcdClient::Call(const std::string& endpoint, std::string_vi
   lock.lock();
   tokens_[endpoint] = *token;
   lock.unlock();
-  return Send(endpoint, {method, message, *token, max_response}, timeout);
+  request.token = *token;
+  return Send(endpoint, request, timeout);
 }
 
 // etcd fails the linearizable reads that are waiting when a leader is elected. A member with a
@@ -145,7 +147,7 @@ Result<std::string> EtcdClient::Range(const std::string& endpoint, std::string_v
                                       std::optional<std::uint32_t> max_response) {
   constexpr int kMaxElections = 10;
   for (int elections = 0;; ++elections) {
-    auto response = Call(endpoint, "KV/Range", message, kToCommit, max_response);
+    auto response = Call(endpoint, {"KV/Range", message, {}, max_response}, kToCommit);
     if (response || !EtcdSaid(response.error(), "leader changed") || elections == kMaxElections) {
       return response;
     }
@@ -154,12 +156,12 @@ Result<std::string> EtcdClient::Range(const std::string& endpoint, std::string_v
 
 Status EtcdClient::Change(const std::string& endpoint, std::string_view method,
                           std::string_view message) {
-  RETURN_IF_ERROR(Call(endpoint, method, message, kToCommit));
+  RETURN_IF_ERROR(Call(endpoint, {method, message}, kToCommit));
   return {};
 }
 
 Result<MemberStatus> EtcdClient::GetStatus(const std::string& endpoint) {
-  ASSIGN_OR_RETURN(const auto response, Call(endpoint, "Maintenance/Status", {}, kToRespond));
+  ASSIGN_OR_RETURN(const auto response, Call(endpoint, {"Maintenance/Status", {}}, kToRespond));
   MemberStatus status;
   ByteView header;
   RETURN_IF_ERROR(ReadResponse(
@@ -172,7 +174,7 @@ Result<MemberStatus> EtcdClient::GetStatus(const std::string& endpoint) {
 }
 
 Result<std::vector<raftlog::Member>> EtcdClient::ListMembers(const std::string& endpoint) {
-  ASSIGN_OR_RETURN(const auto response, Call(endpoint, "Cluster/MemberList", {}, kToRespond));
+  ASSIGN_OR_RETURN(const auto response, Call(endpoint, {"Cluster/MemberList", {}}, kToRespond));
   std::vector<ByteView> messages;
   RETURN_IF_ERROR(ReadResponse(AsBytes(response), Field{2, messages}));
   std::vector<raftlog::Member> members;
@@ -186,7 +188,7 @@ Result<std::vector<raftlog::Member>> EtcdClient::ListMembers(const std::string& 
 }
 
 Result<std::vector<etcd::Alarm>> EtcdClient::ListAlarms(const std::string& endpoint) {
-  ASSIGN_OR_RETURN(const auto response, Call(endpoint, "Maintenance/Alarm", {}, kToCommit));
+  ASSIGN_OR_RETURN(const auto response, Call(endpoint, {"Maintenance/Alarm", {}}, kToCommit));
   std::vector<ByteView> messages;
   RETURN_IF_ERROR(ReadResponse(AsBytes(response), Field{2, messages}));
   std::vector<etcd::Alarm> alarms;
@@ -217,6 +219,24 @@ Result<std::uint64_t> EtcdClient::CountKeys(const std::string& endpoint) {
   std::uint64_t count = 0;
   RETURN_IF_ERROR(ReadResponse(AsBytes(response), Field{4, count}));
   return count;
+}
+
+Status EtcdClient::CheckPages(const std::string& endpoint) {
+  if (const auto known = checked_pages_.find(endpoint); known != checked_pages_.end())
+    return known->second;
+  const auto check = [](const NextMessage& next) {
+    std::string message;
+    return etcd::CheckStreamedDatabase([&]() -> Result<ByteView> {
+      ASSIGN_OR_RETURN(message, next());
+      ByteView blob;
+      RETURN_IF_ERROR(ReadResponse(AsBytes(message), Field{3, blob}));
+      return blob;
+    });
+  };
+  const auto sent =
+      Call(endpoint, {"Maintenance/Snapshot", {}, {}, kMaxBytesInPage, check}, kToCommit);
+  if (!sent && sent.error().kind != ErrorKind::kDataDamaged) return Fail(sent.error());
+  return checked_pages_[endpoint] = sent ? Status() : Fail(sent.error());
 }
 
 Status EtcdClient::ForEachKey(const std::string& endpoint, std::string from, const std::string& to,
@@ -268,8 +288,9 @@ Result<std::string> EtcdClient::GetDebugVariables(const std::string& endpoint) c
 }
 
 Result<KeyHash> EtcdClient::HashKeys(const std::string& endpoint, std::uint64_t revision) {
-  ASSIGN_OR_RETURN(const auto response, Call(endpoint, "Maintenance/HashKV",
-                                             EncodeRequest(Field{1, revision}), kToHash));
+  ASSIGN_OR_RETURN(
+      const auto response,
+      Call(endpoint, {"Maintenance/HashKV", EncodeRequest(Field{1, revision})}, kToHash));
   KeyHash hash;
   ByteView header;
   RETURN_IF_ERROR(ReadResponse(AsBytes(response), Field{1, header}, Field{2, hash.hash},

@@ -65,6 +65,10 @@ class EtcdClient {
   Result<etcd::KeyState> GetKey(const std::string& endpoint, std::string_view key,
                                 std::uint64_t revision);
   Result<std::uint64_t> CountKeys(const std::string& endpoint);
+  // Checks every page of a voter's snapshot, which etcd sends without parsing it. ForEachKey and
+  // HashKeys make etcd exit on a corrupt page, so this comes first. It reads each endpoint once.
+  // Error kDataDamaged if a page is corrupt.
+  Status CheckPages(const std::string& endpoint);
   // Visits the keys from `from` up to `to`, which is empty for no limit, in pages of a few MiB.
   Status ForEachKey(const std::string& endpoint, std::string from, const std::string& to,
                     std::uint64_t revision, const KeyVisitor& visit);
@@ -84,9 +88,7 @@ class EtcdClient {
  private:
   using Timeout = std::chrono::milliseconds;
 
-  Result<std::string> Call(const std::string& endpoint, std::string_view method,
-                           std::string_view message, Timeout timeout,
-                           std::optional<std::uint32_t> max_response = {});
+  Result<std::string> Call(const std::string& endpoint, GrpcRequest request, Timeout timeout);
   Result<std::string> Range(const std::string& endpoint, std::string_view message,
                             std::optional<std::uint32_t> max_response = {});
   Status Change(const std::string& endpoint, std::string_view method, std::string_view message);
@@ -100,7 +102,8 @@ class EtcdClient {
   std::atomic<std::uint64_t> keys_in_page_ = 16;  // adapts to the size of the values
   std::mutex mutex_;
   std::string login_endpoint_;
-  std::map<std::string, std::string> tokens_;  // by endpoint, which may be of different clusters
+  std::map<std::string, Status> checked_pages_;  // by endpoint
+  std::map<std::string, std::string> tokens_;    // by endpoint, which may be of different clusters
 };
 
 }  // namespace rescue::live

@@ -2,6 +2,8 @@
 
 #include <nghttp2/nghttp2.h>
 
+#include <deque>
+
 #include "rescue/live/network/connect.h"
 
 namespace rescue::live {
@@ -27,28 +29,31 @@ std::string_view ViewOf(const std::uint8_t* data, std::size_t size) {
   return AsText(std::as_bytes(std::span(data, size)));
 }
 
-// The one length-prefixed message of a response. Its buffer grows with the bytes that arrive, and
+// One length-prefixed message of a response. Its buffer grows with the bytes that arrive, and
 // never with the announced length.
 class MessageReader {
  public:
   explicit MessageReader(std::uint32_t limit = kMaxMessage) : limit_(limit) {}
 
-  // Returns false if the data cannot be part of such a message.
-  bool Add(std::string_view data) {
+  // Takes its part from the front of `data`. Returns false if that cannot be part of such a message.
+  bool Add(std::string_view& data) {
     const std::string_view head = data.substr(0, kMessagePrefix - prefix_.size());
     prefix_ += head;
     data.remove_prefix(head.size());
     const auto length = Length();
     if (!length) return true;
     if (prefix_.front() != '\0' || *length > limit_) return false;
-    if (data.size() > *length - message_.size()) return false;
-    message_ += data;
+    const std::string_view part = data.substr(0, *length - message_.size());
+    message_ += part;
+    data.remove_prefix(part.size());
     return true;
   }
 
-  std::size_t size() const { return message_.size(); }
   bool is_complete() const { return Length() == message_.size(); }
-  std::string Take() { return std::move(message_); }
+  std::string Take() {
+    prefix_.clear();
+    return std::exchange(message_, {});
+  }
 
  private:
   std::optional<std::uint32_t> Length() const {
@@ -62,25 +67,18 @@ class MessageReader {
 };
 
 // One request and its response, on an HTTP/2 connection of their own.
-class UnaryCall {
+class GrpcCall {
  public:
-  UnaryCall(http::Stream& stream, http::Timer timer) : stream_(stream), timer_(std::move(timer)) {}
+  GrpcCall(http::Stream& stream, http::Timer timer) : stream_(stream), timer_(std::move(timer)) {}
 
   Result<std::string> Run(const http::Server& server, const GrpcRequest& request) {
     response_ = MessageReader(request.max_response.value_or(kMaxMessage));
     RETURN_IF_ERROR(OpenSession());
     RETURN_IF_ERROR(Submit(server, request));
-    std::array<char, 16 * kKiB> buffer{};
-    while (!outcome_) {
-      // This also sends acknowledgements, and the reaction to a protocol error.
-      if (::nghttp2_session_send(session_.get()) != 0) return NotGrpc();
-      if (outcome_) break;
-      if (::nghttp2_session_want_read(session_.get()) == 0) return NotGrpc();
-      ASSIGN_OR_RETURN(const std::size_t count, stream_.Read(buffer, timer_));
-      if (count == 0) return ConnectionBroken("the server closed the connection");
-      RETURN_IF_ERROR(Receive(std::span(buffer).first(count)));
-    }
-    return *std::move(outcome_);
+    is_stream_ = request.read_stream != nullptr;
+    if (!is_stream_) return Next();
+    RETURN_IF_ERROR(request.read_stream([this] { return Next(); }));
+    return std::string();
   }
 
   // The first failed write. It does not end the call, because the reason may still be readable.
@@ -91,11 +89,28 @@ class UnaryCall {
     void operator()(nghttp2_session* session) const { ::nghttp2_session_del(session); }
   };
 
+  Result<std::string> Next() {
+    std::array<char, 16 * kKiB> buffer{};
+    while (!outcome_ && streamed_.empty()) {
+      // This also sends acknowledgements, and the reaction to a protocol error.
+      if (::nghttp2_session_send(session_.get()) != 0) return NotGrpc();
+      if (outcome_) break;
+      if (::nghttp2_session_want_read(session_.get()) == 0) return NotGrpc();
+      ASSIGN_OR_RETURN(const std::size_t count, stream_.Read(buffer, timer_));
+      if (count == 0) return ConnectionBroken("the server closed the connection");
+      RETURN_IF_ERROR(Receive(std::span(buffer).first(count)));
+    }
+    if (streamed_.empty()) return std::exchange(*outcome_, NotGrpc());
+    std::string message = std::move(streamed_.front());
+    streamed_.pop_front();
+    return message;
+  }
+
   // Calls a member function from a callback, through which no exception may pass.
   template <typename Method, typename... Arguments>
   static int Guarded(void* self, Method method, Arguments... arguments) noexcept {
     try {
-      (static_cast<UnaryCall*>(self)->*method)(arguments...);
+      (static_cast<GrpcCall*>(self)->*method)(arguments...);
       return 0;
     } catch (const std::bad_alloc&) {
       return NGHTTP2_ERR_CALLBACK_FAILURE;
@@ -107,32 +122,32 @@ class UnaryCall {
         callbacks,
         [](nghttp2_session*, const std::uint8_t* data, std::size_t size, int,
            void* self) -> ssize_t {
-          const int error = Guarded(self, &UnaryCall::Write, ViewOf(data, size));
+          const int error = Guarded(self, &GrpcCall::Write, ViewOf(data, size));
           return error != 0 ? error : static_cast<ssize_t>(size);
         });
     ::nghttp2_session_callbacks_set_send_data_callback(
         callbacks, [](nghttp2_session*, nghttp2_frame*, const std::uint8_t* header,
                       std::size_t size, nghttp2_data_source*, void* self) {
-          return Guarded(self, &UnaryCall::WriteData, ViewOf(header, kFrameHeaderBytes), size);
+          return Guarded(self, &GrpcCall::WriteData, ViewOf(header, kFrameHeaderBytes), size);
         });
     ::nghttp2_session_callbacks_set_on_header_callback(
         callbacks,
         [](nghttp2_session*, const nghttp2_frame*, const std::uint8_t* name, std::size_t name_size,
            const std::uint8_t* value, std::size_t value_size, std::uint8_t, void* self) {
-          return Guarded(self, &UnaryCall::OnHeader, ViewOf(name, name_size),
+          return Guarded(self, &GrpcCall::OnHeader, ViewOf(name, name_size),
                          ViewOf(value, value_size));
         });
     ::nghttp2_session_callbacks_set_on_data_chunk_recv_callback(
         callbacks,
         [](nghttp2_session*, std::uint8_t, std::int32_t, const std::uint8_t* data, std::size_t size,
-           void* self) { return Guarded(self, &UnaryCall::OnData, ViewOf(data, size)); });
+           void* self) { return Guarded(self, &GrpcCall::OnData, ViewOf(data, size)); });
     ::nghttp2_session_callbacks_set_on_frame_recv_callback(
         callbacks, [](nghttp2_session*, const nghttp2_frame* frame, void* self) {
-          return Guarded(self, &UnaryCall::OnFrame, frame->hd);
+          return Guarded(self, &GrpcCall::OnFrame, frame->hd);
         });
     ::nghttp2_session_callbacks_set_on_stream_close_callback(
         callbacks, [](nghttp2_session*, std::int32_t, std::uint32_t code, void* self) {
-          return Guarded(self, &UnaryCall::OnClose, code);
+          return Guarded(self, &GrpcCall::OnClose, code);
         });
   }
 
@@ -177,7 +192,7 @@ class UnaryCall {
     nghttp2_data_provider body{};
     body.read_callback = [](nghttp2_session*, std::int32_t, std::uint8_t*, std::size_t room,
                             std::uint32_t* flags, nghttp2_data_source*, void* self) {
-      const auto& call = *static_cast<UnaryCall*>(self);
+      const auto& call = *static_cast<GrpcCall*>(self);
       const std::size_t left = call.unsent_prefix_.size() + call.unsent_message_.size();
       // The message is not copied, because it may contain a password.
       *flags |= NGHTTP2_DATA_FLAG_NO_COPY;
@@ -194,13 +209,13 @@ class UnaryCall {
   }
 
   Status Receive(std::span<const char> bytes) {
-    const std::size_t before = response_.size();
+    const std::size_t before = received_;
     const ssize_t used = ::nghttp2_session_mem_recv(
         session_.get(), reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size());
     if (outcome_) return {};
     if (used == NGHTTP2_ERR_CALLBACK_FAILURE || used == NGHTTP2_ERR_NOMEM) throw std::bad_alloc();
     if (used < 0) return NotGrpc();
-    if (response_.size() / kBytesPerTimeout > before / kBytesPerTimeout) {
+    if (received_ / kBytesPerTimeout > before / kBytesPerTimeout) {
       timer_ = http::Timer(timer_.limits());
       late_bytes_ = 0;
     }
@@ -230,7 +245,11 @@ class UnaryCall {
   }
 
   void OnData(std::string_view data) {
-    if (!outcome_ && !response_.Add(data)) outcome_ = NotGrpc();
+    received_ += data.size();
+    while (!outcome_ && !data.empty()) {
+      if (response_.is_complete() || !response_.Add(data)) outcome_ = NotGrpc();
+      if (!outcome_ && is_stream_ && response_.is_complete()) streamed_.push_back(response_.Take());
+    }
   }
 
   void OnFrame(nghttp2_frame_hd frame) {
@@ -259,6 +278,9 @@ class UnaryCall {
   std::string unsent_prefix_;
   std::string_view unsent_message_;
   MessageReader response_;
+  std::size_t received_ = 0;
+  bool is_stream_ = false;
+  std::deque<std::string> streamed_;
   std::string status_;  // grpc-status; "0" means success
   std::string status_text_;
   std::optional<Result<std::string>> outcome_;
@@ -268,14 +290,14 @@ class UnaryCall {
 }  // namespace
 
 Result<std::string> ReadGrpcResponse(http::Stream& stream, const http::Timer& timer) {
-  return UnaryCall(stream, timer).Run({}, {});
+  return GrpcCall(stream, timer).Run({}, {});
 }
 
 Result<std::string> CallGrpc(const http::Server& server, const http::TlsContext& tls,
                              const GrpcRequest& request, std::chrono::milliseconds timeout) {
   const http::Timer timer({.connect = kToConnect, .silence = timeout, .total = timeout});
   ASSIGN_OR_RETURN(http::Stream stream, http::Connect(server, std::nullopt, tls, timer, "h2"));
-  UnaryCall call(stream, timer);
+  GrpcCall call(stream, timer);
   auto response = call.Run(server, request);
   // With TLS 1.3, the alert about a rejected client certificate is read after the write has failed.
   if (!call.sent() && !response && response.error().code == http::failure::kBroken) {

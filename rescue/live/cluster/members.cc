@@ -3,6 +3,7 @@
 #include "rescue/common/base/side_by_side.h"
 #include "rescue/live/cluster/cluster_state.h"
 #include "rescue/live/cluster/member_checks.h"
+#include "rescue/live/cluster/member_hashes.h"
 
 namespace rescue::live {
 namespace {
@@ -80,7 +81,7 @@ void HashBesideWaitingMember(const datadir::Target& target, const etcd::Findings
   });
   if (peer == survey.others.end()) return;
   const auto ask = [&](std::uint64_t revision) {
-    return HashMembers(target, {*peer}, revision, seen.data.size).front().hash;
+    return HashIntactMember(target, *peer, revision, seen.data.size);
   };
   auto theirs = ask(0);
   const std::uint64_t own_revision = findings.backend->latest.main;
@@ -154,11 +155,14 @@ void CompareHashes(const datadir::Target& target, const etcd::Findings& findings
                    const MemberSurvey& survey, causes::Observations& seen) {
   std::vector<Peer> peers;
   std::vector<causes::MemberState*> states;
+  const auto is_voter = [&](const Peer& peer) {
+    return !peer.member.is_learner && !compat::Contains(seen.data.hidden_learners, peer.member.id);
+  };
   for (std::size_t i = 0; i < survey.others.size(); ++i) {
     const Peer& peer = survey.others[i];
     const bool is_related = seen.data.cluster_id == 0 || peer.cluster_id == seen.data.cluster_id;
     if (peer.contact == Contact::kAnswered && seen.others[i].reach == Reach::kHasLeader &&
-        is_related && !peer.member.is_learner) {
+        is_related && is_voter(peer)) {
       peers.push_back(peer);
       states.push_back(&seen.others[i]);
     }
@@ -172,6 +176,8 @@ void CompareHashes(const datadir::Target& target, const etcd::Findings& findings
   const bool answers = survey.local && survey.local->contact == Contact::kAnswered;
   if (is_intact && answers) {
     peers.push_back(*survey.local);
+    // A learner is compared too, but does not count towards the quorum.
+    peers.back().member.is_learner = !is_voter(*survey.local);
     states.push_back(&seen.self);
   }
   // The database was read before the members confirmed their reads, so they must have its revision.
@@ -179,9 +185,11 @@ void CompareHashes(const datadir::Target& target, const etcd::Findings& findings
   const auto& backend = findings.backend;
   const std::uint64_t revision =
       backend && backend->latest.main > backend->compacted ? backend->latest.main : 0;
-  auto hashes = HashMembers(target, peers, revision, seen.data.size);
+  HashComparison comparison(target, peers, seen.data.size);
+  comparison.Hash(revision);
   if (is_intact && answers && seen.self.reads.is_yes() && ListEachOther(peers))
-    FindDivergence(target, peers, seen.data.size, hashes);
+    comparison.FindDivergence();
+  const std::vector<MemberHash>& hashes = comparison.results();
   const bool has_diverged = std::ranges::any_of(
       hashes, [](const MemberHash& it) { return it.lacked_revision.has_value(); });
   for (std::size_t i = 0; i < states.size(); ++i) {
@@ -189,6 +197,11 @@ void CompareHashes(const datadir::Target& target, const etcd::Findings& findings
     states[i]->lacked_revision = hashes[i].lacked_revision;
     if (states[i]->reads.is_yes() || states[i]->is_leader || has_diverged)
       states[i]->revision = hashes[i].revision;
+    states[i]->fault = hashes[i].fault;
+    if (!hashes[i].has_stopped) continue;
+    states[i]->reach = Reach::kNoAnswer;
+    states[i]->reads = Fact::No();
+    states[i]->reason = "no answer to a read";
   }
   if (is_intact && !seen.process.is_running && states.front()->hash) {
     seen.self.hash = HashOnDisk(target, findings, *states.front()->hash);

@@ -163,18 +163,6 @@ TEST_CASE("MembersThatOnlyAnotherMemberListsAreProbedToo") {
   CHECK(survey.others.back().member.id == 0);
 }
 
-TEST_CASE("AHashIsTakenOnlyFromAMemberThatHasTheRevision") {
-  const auto hash_of = [](const std::string& response) {
-    const Server server({{"/members/hashkv", response}});
-    return HashMembers(datadir::Target(), {{.member = {}, .url = server.url()}}, 5, 0).at(0);
-  };
-  const MemberHash found =
-      hash_of(Ok(R"({"header":{"revision":9},"hash":77,"compact_revision":-1})"));
-  CHECK((found.revision == 9 && found.hash->revision == 5 && found.hash->hash == 77));
-  CHECK(!hash_of("HTTP/1.0 400 \r\n\r\nmvcc: required revision is a future revision").hash);
-  CHECK(!hash_of(Ok(R"({"header":7,"hash":"x"})")).hash);
-}
-
 // Linux drops connection requests while the accept queue is full.
 TEST_CASE("ATimeoutIsNotTakenForALostMember") {
   const Server hangs({});

@@ -3,8 +3,8 @@
 #include "rescue/advice/causes/local_copies.h"
 #include "rescue/etcd/compare/read_keys.h"
 #include "rescue/live/cluster/cluster_state.h"
-#include "rescue/live/cluster/member_checks.h"
 #include "rescue/live/cluster/member_client.h"
+#include "rescue/live/cluster/member_hashes.h"
 #include "rescue/live/cluster/running_member.h"
 
 namespace rescue::live {
@@ -79,7 +79,14 @@ void CompareWithMember(const Peer& peer, causes::MemberState& other,
       quick.lacks_login() ? nullptr : FindKeysToCompare(other, observation);
   // Without the keys, the relation stays unknown.
   EtcdClient patient({LoadTlsForProbe(files), {}, {}});
-  if (local != nullptr && AskKeys(patient, *url, *local, copy)) other.data = std::move(copy);
+  if (local != nullptr) {
+    const Status read = AskKeys(patient, *url, *local, copy);
+    if (read) {
+      other.data = std::move(copy);
+    } else if (read.error().kind == ErrorKind::kDataDamaged) {
+      other.fault = "has a corrupt database";
+    }
+  }
   other.are_keys_hidden = other.are_keys_hidden || patient.lacks_login();
   RuleOutLeadersWrites(other, observation);
 }
@@ -94,8 +101,9 @@ void CompareWithClusters(const MemberSurvey& survey, observe::Observation& obser
   for (const bool is_leader : {true, false}) {
     for (std::size_t i = 0; i < survey.others.size(); ++i) {
       causes::MemberState& other = seen.others[i];
-      if (other.reach != causes::Reach::kHasLeader || other.data || other.cluster_id == 0 ||
-          other.is_leader != is_leader || !(is_leader || other.reads.is_yes()) ||
+      if (other.reach != causes::Reach::kHasLeader || other.data || !other.fault.empty() ||
+          other.cluster_id == 0 || other.is_leader != is_leader ||
+          !(is_leader || other.reads.is_yes()) ||
           (serves && !MayHaveParted(survey.others[i], seen) && !HasHashOfItsOwn(seen))) {
         continue;
       }
@@ -118,14 +126,13 @@ void AskRevisions(const datadir::Target& target, const MemberSurvey& survey,
     causes::MemberState& other = seen.others[i];
     if (peer.contact != Contact::kAnswered || other.revision) continue;
     if ((has_data && MayHaveParted(peer, seen)) || (has_set_aside && peer.has_leader.is_yes())) {
-      other.revision = HashMembers(target, {peer}, 0, seen.data.size).front().revision;
+      other.revision = AskRevision(target, peer, seen.data.size);
     }
   }
 }
 
 void AskRevisionOfSmallCluster(const datadir::Target& target, const MemberSurvey& survey,
                                causes::Observations& seen) {
-  // The member reads its whole database to answer.
   constexpr std::uint64_t kSmallDatabase = 64 * kMiB;
   const auto peer = std::ranges::find_if(survey.others, [](const Peer& it) {
     return it.contact == Contact::kAnswered && it.has_leader.is_yes();
@@ -133,7 +140,7 @@ void AskRevisionOfSmallCluster(const datadir::Target& target, const MemberSurvey
   if (peer == survey.others.end()) return;
   if (AskClusterState(target, *peer).db_size.value_or(0) > kSmallDatabase) return;
   seen.others[static_cast<std::size_t>(peer - survey.others.begin())].revision =
-      HashMembers(target, {*peer}, 0, kSmallDatabase).front().revision;
+      AskRevision(target, *peer, kSmallDatabase);
 }
 
 }  // namespace rescue::live

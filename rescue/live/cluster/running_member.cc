@@ -105,6 +105,7 @@ void AskPosition(EtcdClient& client, const std::string& endpoint, etcd::Copy& co
 
 Status AskKeys(EtcdClient& client, const std::string& endpoint, const etcd::KeyIndex& local,
                etcd::Copy& copy) {
+  RETURN_IF_ERROR(client.CheckPages(endpoint));
   for (int attempt = 1;; ++attempt) {
     etcd::KeyIndexBuilder builder;
     const Status read = AddKeysAt(client, endpoint, local, copy.revision, builder);

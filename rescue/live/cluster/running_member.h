@@ -15,7 +15,7 @@ void AskPosition(EtcdClient& client, const std::string& endpoint, etcd::Copy& co
 
 // Reads all keys at one revision, and sets the position that belongs to it. `local` are the keys
 // that it will be compared with. Where the member still has the history, it is asked how far it has
-// had their writes.
+// had their writes. Errors: those of EtcdClient::CheckPages, which comes first, and of the requests.
 Status AskKeys(EtcdClient& client, const std::string& endpoint, const etcd::KeyIndex& local,
                etcd::Copy& copy);
 

@@ -25,6 +25,11 @@ std::vector<std::string> StepsOf(const Outcome& outcome) {
     return {"compare its hash with the leader's", "remove the marker"};
   }
   std::vector<std::string> steps;
+  if (plan.compares_voters_later) {
+    steps.push_back(fmt::format(
+        "compare the hashes of {}, which the quorum needs; stop if the leader's is wrong",
+        causes::NamesOf(plan.voters, " and ")));
+  }
   if (!plan.continues()) {
     if (plan.listed) steps.emplace_back("remove the old member from the cluster");
     if (plan.kills_etcd) steps.emplace_back("kill etcd on this machine");

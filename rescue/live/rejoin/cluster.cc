@@ -137,10 +137,8 @@ Result<std::optional<bool>> CompareOnce(EtcdClient& client,
   for (const std::string& endpoint : endpoints) {
     if (revision > 0 && !client.GetKey(endpoint, "/", revision - 1)) revision = 0;
   }
-  std::array<Result<KeyHash>, 2> hashes;
-  SideBySide(2, [&](std::size_t i) { hashes[i] = client.HashKeys(endpoints[i], revision); });
-  ASSIGN_OR_RETURN(const KeyHash a, hashes[0]);
-  ASSIGN_OR_RETURN(const KeyHash b, hashes[1]);
+  ASSIGN_OR_RETURN(const KeyHash a, client.HashKeys(endpoints[0], revision));
+  ASSIGN_OR_RETURN(const KeyHash b, client.HashKeys(endpoints[1], revision));
   if (a.compact_revision != b.compact_revision) return std::nullopt;
   if (revision == 0 && a.current_revision != b.current_revision) return std::nullopt;
   return a.hash == b.hash;
@@ -187,6 +185,20 @@ std::unexpected<Error> ExplainAccess(Error error) {
           : "specify the cluster's CA and a valid client certificate with --cacert, --cert and "
             "--key";
   return Fail(ErrorKind::kRefused, "access-denied", "rejoin: " + error.message, hint);
+}
+
+Error UnreadableVoter(const raftlog::Member& voter, const Error& cause) {
+  const std::string name = causes::NameOf(voter);
+  Error error(ErrorKind::kOther, "member-unreadable",
+              cause.kind == ErrorKind::kDataDamaged
+                  ? fmt::format("rejoin: the database of {} is corrupt", name)
+                  : fmt::format("rejoin: {} did not send its database for a check: {}", name,
+                                cause.message),
+              "run `etcd-rescue diagnose` on " + name);
+  error.steps = {{.command = RescueCommand("diagnose"),
+                  .place = StepPlace::On(name),
+                  .action = Action::kDiagnose}};
+  return error;
 }
 
 Result<Cluster> ClusterWatcher::Find(std::vector<std::string> endpoints) {
@@ -351,14 +363,19 @@ Result<Health> ClusterWatcher::CheckHealth(const Cluster& cluster, const Cluster
     if (steady_clock::now() > deadline) return status ? Health::kLagging : Health::kDown;
     std::this_thread::sleep_for(kBetweenSurveys);
   }
+  if (const Status pages = client_.CheckPages(own.endpoint); !pages) {
+    if (pages.error().kind == ErrorKind::kDataDamaged) return Health::kCorrupt;
+    return client_.GetStatus(own.endpoint)
+               ? Result<Health>(Fail(UnreadableVoter(own.member, pages.error())))
+               : Health::kDown;
+  }
   Health health = Health::kHealthy;
   for (const ClusterMember& other : cluster.members) {
     if (&other == &own || other.member.is_learner || !cluster.FollowsLeader(other)) continue;
-    const auto matches = HashesMatch(own.endpoint, other.endpoint);
-    // Hashing reads every page, and etcd exits on a corrupt one.
-    if (!matches && !client_.GetStatus(own.endpoint)) return Health::kDown;
-    if (!matches) return Fail(matches.error());
-    if (*matches) return Health::kHealthy;
+    if (const Status pages = client_.CheckPages(other.endpoint); !pages)
+      return Fail(UnreadableVoter(other.member, pages.error()));
+    ASSIGN_OR_RETURN(const bool matches, HashesMatch(own.endpoint, other.endpoint));
+    if (matches) return Health::kHealthy;
     health = Health::kCorrupt;
   }
   return health;

@@ -15,6 +15,9 @@ std::unexpected<Error> NoCluster(std::string_view code, const std::vector<std::s
 // Adds what to do about missing or wrong credentials. Other errors are returned as they are.
 std::unexpected<Error> ExplainAccess(Error error);
 
+// The refusal "member-unreadable", for an error of EtcdClient::CheckPages.
+Error UnreadableVoter(const raftlog::Member& voter, const Error& cause);
+
 class ClusterWatcher {
  public:
   // `local` must outlive this object.
@@ -38,7 +41,8 @@ class ClusterWatcher {
   // Returns whether the local etcd has a leader in another cluster, which has further voters.
   Fact ServesOtherCluster() const;
 
-  // Returns whether two voters have the same keys at a recent revision.
+  // Returns whether two voters have the same keys at a recent revision. etcd exits if it hashes a
+  // corrupt page, so the caller has used EtcdClient::CheckPages on each voter that is not new.
   Result<bool> HashesMatch(const std::string& endpoint, const std::string& other) const;
   Result<Health> CheckHealth(const Cluster& cluster, const ClusterMember& own) const;
 

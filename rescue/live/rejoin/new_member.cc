@@ -170,7 +170,10 @@ Status NewMember::CheckQuota(const Cluster& cluster, const ClusterMember& own,
   const MemberStatus& leader = *cluster.leader().status;
   if (own.status && quota_ == 0) {
     quota_ = own.status->quota;
-    if (quota_ == 0) quota_ = live::AskQuota(target_, own.endpoint).value_or(0);
+    // Before etcd 3.6, the status lacks the quota.
+    if (quota_ == 0)
+      quota_ =
+          live::AskMetric(target_, own.endpoint, "etcd_server_quota_backend_bytes").value_or(0);
   }
   bool is_too_small = quota_ != 0 && quota_ <= leader.db_size;
   if (!is_too_small && (!leader.errors.empty() || always_list_alarms)) {
@@ -308,6 +311,12 @@ Result<std::size_t> NewMember::Verify() {
     if (goal_ && own.status->applied_index < goal_->commit_index) {
       NoteProgress(own.status->applied_index, most_applied_);
       return NotYet("etcd is still applying the leader's log");
+    }
+    if (const Status pages = client_.CheckPages(reference.endpoint); !pages) {
+      if (pages.error().kind != ErrorKind::kDataDamaged) return Fail(pages.error());
+      Error error = UnreadableVoter(reference.member, pages.error());
+      error.kind = ErrorKind::kVerificationFailed;
+      return Fail(std::move(error));
     }
     ASSIGN_OR_RETURN(const bool matches, watcher_.HashesMatch(own.endpoint, reference.endpoint));
     if (matches) {

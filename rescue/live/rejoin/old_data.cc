@@ -105,7 +105,7 @@ bool MatchHashes(const OldData& data, const std::string& endpoint, EtcdClient& c
   if (!backend || backend->file_size < kBytesWorthHashing || member.unapplied_writes > 0 ||
       !member.damage.empty() || !member.is_log_intact ||
       // The hash for the revision of a compaction is a cached one.
-      !client.GetKey(endpoint, "/", member.revision - 1)) {
+      !client.GetKey(endpoint, "/", member.revision - 1) || !client.CheckPages(endpoint)) {
     return false;
   }
   const auto hash_own = [&](std::optional<std::uint64_t> compacted) -> Result<etcd::KeySpaceHash> {

@@ -21,6 +21,8 @@ struct Plan {
   std::uint64_t cluster_id = 0;
   std::vector<raftlog::Member> voters;     // the others that follow the leader
   std::set<std::uint64_t> corrupt_voters;  // those of them with a CORRUPT alarm or wrong data
+  std::optional<Error> unreadable_voter;   // names one of them whose pages failed the check
+  bool compares_voters_later = false;      // after the consent, because the quorum needs them all
   raftlog::Member leader;
   std::uint64_t db_size = 0;  // of the leader
   // The cluster's entry for this machine. It is removed, unless the plan continues with it.

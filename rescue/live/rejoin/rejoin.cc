@@ -21,6 +21,14 @@ std::string MovedManifestOf(const datadir::Target& target) {
   return target.places.host.moved_manifest.is_known() ? "/" + target.node->layout.manifest : "";
 }
 
+Status CheckManifestIsKnown(const node::Node& host) {
+  if (host.manifest_doubt.empty() || !host.lacks_manifest()) return {};
+  return Fail(ErrorKind::kRefused, "manifest-unclear",
+              "rejoin: cannot tell which manifest to move back; " + host.manifest_doubt,
+              "keep only etcd's real manifest, with the owner root and the mode 600, and move any "
+              "other candidate to a directory such as /var/backups; then run this command again");
+}
+
 // Returns whether etcd's unit or container was started. kubelet may still delay a static pod.
 bool StartEtcd(const Outcome& outcome, datadir::Target& target, const Progress& progress) {
   bool is_started = false;
@@ -146,6 +154,7 @@ Status Rejoin::Observe(SecretBytes password) {
                             target.places.host.kind->name),
                 "use the distribution's own procedure");
   }
+  RETURN_IF_ERROR(CheckManifestIsKnown(target.places.host));
   ASSIGN_OR_RETURN(auto tls, live::LoadTls(live::ClientTlsFiles(target)));
   ASSIGN_OR_RETURN(auto endpoints, FindEndpoints(request_, machine_));
   client_.emplace(Credentials{std::move(tls), request_.user, std::move(password)});
@@ -170,7 +179,11 @@ Status Rejoin::Observe(SecretBytes password) {
   if (own == nullptr || !own->status) RETURN_IF_ERROR(CheckEtcdCanStart(target));
   const Steps comparison = causes::ComparisonSteps(plan.voters, plan.name, DiagnoseCommand(target));
   if (plan.phase != causes::RejoinPhase::kCleanUp) {
-    RETURN_IF_ERROR(CheckSource(machine_, cluster, *watcher_, *client_, comparison, plan));
+    RETURN_IF_ERROR(CheckVotersPages(machine_, cluster, *client_, plan));
+    plan.compares_voters_later = plan.voters.size() > (plan.unreadable_voter ? 2U : 1U) &&
+                                 !request_.has_consent && !CanSpareVoter(cluster, plan);
+    if (!plan.compares_voters_later)
+      RETURN_IF_ERROR(CompareVoters(machine_, cluster, *watcher_, *client_, comparison, plan));
   }
   if (!plan.continues()) {
     RETURN_IF_ERROR(StateLoss(cluster, own, plan));
@@ -244,6 +257,21 @@ std::vector<std::string> Rejoin::KnownPeerUrls(const Plan& plan) const {
     if (member) std::ranges::copy(member->peer_urls, std::back_inserter(urls));
   }
   return urls;
+}
+
+Status Rejoin::CompareVotersAfterConsent(Plan& plan, const Progress& progress) {
+  progress("comparing the hashes of the other voters");
+  ASSIGN_OR_RETURN(const Cluster cluster, watcher_->Survey());
+  if (machine_.target.data) {
+    ASSIGN_OR_RETURN(machine_.data, ReadOldData(machine_.target));
+  }
+  const std::size_t shown = plan.warnings.size();
+  const Status compared = CompareVoters(
+      machine_, cluster, *watcher_, *client_,
+      causes::ComparisonSteps(plan.voters, plan.name, DiagnoseCommand(machine_.target)), plan);
+  machine_.data = {};
+  for (const std::string& warning : std::span(plan.warnings).subspan(shown)) progress(warning);
+  return compared;
 }
 
 Status Rejoin::CheckBeforeFirstChange(Plan& plan, const Progress& progress) {
@@ -360,6 +388,7 @@ Status Rejoin::Replace(const Progress& progress) {
   if (target.data) {
     ASSIGN_OR_RETURN(lock, datadir::LockDirectory(target.places));
   }
+  if (plan.compares_voters_later) RETURN_IF_ERROR(CompareVotersAfterConsent(plan, progress));
   if (!plan.continues()) RETURN_IF_ERROR(CheckBeforeFirstChange(plan, progress));
   outcome_.has_begun = true;
   RETURN_IF_ERROR(CreateMemberDirectory(target));

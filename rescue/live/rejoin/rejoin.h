@@ -54,6 +54,7 @@ class Rejoin {
   Status Observe(SecretBytes password);
   Status StateLoss(const Cluster& cluster, const ClusterMember* own, Plan& plan);
   Status CompareAgain(Plan& plan, Membership& membership, bool even_if_unchanged);
+  Status CompareVotersAfterConsent(Plan& plan, const Progress& progress);
   Status CheckBeforeFirstChange(Plan& plan, const Progress& progress);
   std::vector<std::string> KnownPeerUrls(const Plan& plan) const;
   Result<std::uint64_t> ReplaceMember(Plan& plan, Membership& membership, const Progress& progress);

@@ -12,7 +12,8 @@ struct Request {
   std::vector<std::string> peer_urls;
   datadir::ClusterAccess access;
   std::string user;
-  std::string command;  // as it is typed to run this request again
+  bool has_consent = false;  // the plan is carried out without a prompt
+  std::string command;       // as it is typed to run this request again
   // How long a step may go without progress.
   std::chrono::seconds timeout = std::chrono::minutes(10);
 };

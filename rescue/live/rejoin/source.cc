@@ -1,21 +1,13 @@
 #include "rescue/live/rejoin/source.h"
 
 #include "rescue/etcd/compare/read_keys.h"
-#include "rescue/live/cluster/member_checks.h"
-#include "rescue/live/cluster/peer_probe.h"
+#include "rescue/live/cluster/member_hashes.h"
 
 namespace rescue::rejoin {
 namespace {
 
 // Voters with equal hashes.
 using VoterGroup = std::vector<const ClusterMember*>;
-
-// etcd exits if a client has it hash a corrupt page, and the cluster may need this voter for its
-// quorum. On the peer port, the same request only fails, since etcd 3.5.
-bool IsSafeToHash(const datadir::Target& target, const live::Peer& peer, std::uint64_t db_size) {
-  return peer.contact != live::Contact::kAnswered ||
-         live::HashMembers(target, {peer}, 0, db_size).front().has_read_database;
-}
 
 Status AddToGroup(const ClusterWatcher& watcher, const ClusterMember& voter,
                   std::vector<VoterGroup>& groups) {
@@ -31,19 +23,19 @@ Status AddToGroup(const ClusterWatcher& watcher, const ClusterMember& voter,
 }
 
 // If the leader is in any group, it is the first voter of the first one.
-std::vector<VoterGroup> GroupByHash(const datadir::Target& target, const Cluster& cluster,
-                                    const ClusterWatcher& watcher, Plan& plan) {
+std::vector<VoterGroup> GroupByHash(const Cluster& cluster, const ClusterWatcher& watcher,
+                                    EtcdClient& client, Plan& plan) {
   std::vector<raftlog::Member> voters = plan.voters;
   std::ranges::stable_partition(voters, [&](const auto& it) { return it.id == cluster.leader_id; });
   std::vector<VoterGroup> groups;
-  for (const live::Peer& peer : live::ProbePeers(target, {}, voters)) {
-    const ClusterMember& voter = *cluster.Find(peer.member.id);
-    if (IsSafeToHash(target, peer, voter.status->db_size) && AddToGroup(watcher, voter, groups)) {
+  for (const raftlog::Member& member : voters) {
+    const ClusterMember* const found = cluster.Find(member.id);
+    // Voters whose pages are not intact have their own warning.
+    if (found != nullptr && found->status &&
+        (!client.CheckPages(found->endpoint) || AddToGroup(watcher, *found, groups)))
       continue;
-    }
-    plan.warnings.push_back(
-        fmt::format("the hash of {} could not be compared with that of another voter",
-                    causes::NameOf(voter.member)));
+    plan.warnings.push_back(fmt::format(
+        "the hash of {} could not be compared with that of another voter", causes::NameOf(member)));
   }
   return groups;
 }
@@ -116,10 +108,53 @@ std::optional<std::size_t> FindConfirmedMember(std::array<LiveRecords, 2> member
   return is_confirmed[0] ? 0 : 1;
 }
 
-Status CheckSource(const Machine& machine, const Cluster& cluster, const ClusterWatcher& watcher,
-                   EtcdClient& client, const Steps& comparison, Plan& plan) {
+Status CheckVotersPages(const Machine& machine, const Cluster& cluster, EtcdClient& client,
+                        Plan& plan) {
+  std::vector<raftlog::Member> intact;
+  bool is_leader_corrupt = false;
+  for (const raftlog::Member& voter : plan.voters) {
+    const Status pages = client.CheckPages(cluster.Find(voter.id)->endpoint);
+    if (pages) {
+      if (!plan.corrupt_voters.contains(voter.id)) intact.push_back(voter);
+      continue;
+    }
+    Error error = UnreadableVoter(voter, pages.error());
+    const bool is_leader = voter.id == cluster.leader_id;
+    if (pages.error().kind == ErrorKind::kDataDamaged) {
+      plan.corrupt_voters.insert(voter.id);
+      plan.warnings.push_back(fmt::format(
+          "the database of {} is corrupt: run diagnose there afterwards", causes::NameOf(voter)));
+    } else if (is_leader) {
+      return Fail(std::move(error));
+    } else {
+      plan.warnings.push_back(
+          fmt::format("the database of {} could not be checked", causes::NameOf(voter)));
+    }
+    if (!is_leader_corrupt) plan.unreadable_voter = std::move(error);
+    is_leader_corrupt = is_leader_corrupt || is_leader;
+  }
+  if (!plan.unreadable_voter || (!is_leader_corrupt && !intact.empty())) return {};
+  Error error = *plan.unreadable_voter;
+  error.message += "; this member would copy that data";
+  if (!intact.empty()) {
+    error.hint =
+        fmt::format("make {} the leader, whose pages are intact", causes::NameOf(intact.front()));
+    error.steps = causes::HandOverSteps(
+        GatherFacts(machine.local, cluster, FindOwnMember(machine.local, cluster)), intact.front());
+  }
+  return Fail(std::move(error));
+}
+
+bool CanSpareVoter(const Cluster& cluster, const Plan& plan) {
+  const auto voters = std::ranges::count_if(
+      cluster.members, [](const ClusterMember& it) { return !it.member.is_learner; });
+  return live::CanSpareVoter(plan.voters.size(), static_cast<std::size_t>(voters));
+}
+
+Status CompareVoters(const Machine& machine, const Cluster& cluster, const ClusterWatcher& watcher,
+                     EtcdClient& client, const Steps& comparison, Plan& plan) {
   if (plan.voters.size() <= 1) return {};
-  const std::vector<VoterGroup> groups = GroupByHash(machine.target, cluster, watcher, plan);
+  const std::vector<VoterGroup> groups = GroupByHash(cluster, watcher, client, plan);
   if (groups.size() <= 1) return {};
   // The data of a learner is only a copy of its leader's.
   const VoterGroup* const intact =

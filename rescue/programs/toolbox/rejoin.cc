@@ -173,6 +173,7 @@ Steps RejoinCommand::StepsAfter(const Error& error, const rejoin::Outcome& outco
 int RejoinCommand::Run(const Typed& typed) const {
   rejoin::Request complete = request;
   complete.command = Repeated(typed);
+  complete.has_consent = yes && !dry_run;
   complete.timeout = std::chrono::seconds(timeout);
   complete.access = WithSchemes(request.access);
   rejoin::Outcome outcome;
@@ -184,6 +185,7 @@ int RejoinCommand::Run(const Typed& typed) const {
     const Activity preparing("examining the cluster");
     RETURN_IF_ERROR(rejoin.Prepare(std::move(password)));
     out.Answer(rejoin::DescribePlan(outcome, verbose));
+    if (dry_run && outcome.plan->unreadable_voter) return Fail(*outcome.plan->unreadable_voter);
     if (dry_run) return {};
     RETURN_IF_ERROR(Confirm(outcome));
     SayOnInterruption(Repeated(typed));

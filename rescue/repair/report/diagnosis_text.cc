@@ -17,11 +17,13 @@ void SayEvidence(const causes::Cause& cause, std::vector<AnswerLine>& lines) {
 void SayCoverage(const causes::Diagnosis& diagnosis, std::vector<AnswerLine>& lines) {
   std::vector<std::string> checked = diagnosis.checked;
   std::ranges::replace(checked, "database", "database structure");
+  std::vector<std::string> unchecked = diagnosis.unchecked;
+  std::erase(checked, "hashes");
+  std::erase(unchecked, "hashes");
   std::string text = fmt::format("{}", fmt::join(checked, ", "));
+  if (!diagnosis.compared.empty()) text += "; " + diagnosis.compared;
   if (!diagnosis.confirmed_values.empty()) text += "; " + diagnosis.confirmed_values;
-  if (!diagnosis.unchecked.empty()) {
-    text += fmt::format("; not available: {}", fmt::join(diagnosis.unchecked, ", "));
-  }
+  if (!unchecked.empty()) text += fmt::format("; not available: {}", fmt::join(unchecked, ", "));
   lines.push_back({"checked", std::move(text)});
 }
 
@@ -63,8 +65,11 @@ std::vector<AnswerLine> Answer(const causes::Diagnosis& diagnosis, const std::st
   if (everything || code == "stopped" || code == "unknown" || code == "undetermined" ||
       (code == "healthy" && !diagnosis.unchecked.empty())) {
     SayCoverage(diagnosis, lines);
-  } else if (code == "healthy" && !values.empty() && values != "the WAL confirms all values") {
-    lines.push_back({"checked", values});
+  } else if (code == "healthy" || code == "member-down") {
+    std::vector<std::string> parts = {diagnosis.compared};
+    if (code == "healthy" && values != "the WAL confirms all values") parts.push_back(values);
+    std::erase(parts, "");
+    if (!parts.empty()) lines.push_back({"checked", fmt::to_string(fmt::join(parts, "; "))});
   }
   for (const causes::Cause& cause : diagnosis.causes) {
     // In an outage, it would only distract.

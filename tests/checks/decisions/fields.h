@@ -50,7 +50,7 @@ RESCUE_FIELDS(causes::KeyHash, revision, compact_revision, hash);
 RESCUE_FIELDS(causes::ClusterState, alarms, db_size, version, needs_login);
 RESCUE_FIELDS(causes::MemberState, member, reach, reason, cluster_id, members, is_leader,
               is_on_this_machine, is_peer_port_blocked, reads, cluster, revision, hash, data,
-              is_listed_at_loopback, are_keys_hidden, lacked_revision);
+              is_listed_at_loopback, are_keys_hidden, lacked_revision, fault);
 RESCUE_FIELDS(causes::Corruption, database, wal, behind_snapshot, is_database_missing,
               is_wal_missing, is_wal_older, skips_writes, is_served, zeroed_key);
 RESCUE_FIELDS(causes::Alarms, no_space, corrupt);
@@ -61,7 +61,7 @@ RESCUE_FIELDS(causes::Data, state, cluster_id, version, oldest_version, size, is
               confirmed_values, corruption, alarms, upgrade, usage, beyond_compaction, summary,
               repair, can_undo, removed_by_rescue, peers_before_rescue, keys);
 RESCUE_FIELDS(causes::OtherCopy, data, path, is_other_member, is_from_rejoin, is_partial,
-              is_given_up, put_back, is_outside, age);
+              is_given_up, put_back, is_outside, age, is_untrusted);
 RESCUE_FIELDS(causes::PathProblem, text, cure, is_proven);
 RESCUE_FIELDS(causes::Access, unreadable, needs_root, as_owner, unusable, etcd_user, closed_parent,
               missing_wal, deleted_files, unfinished_apply, rejoin_markers, has_rejoin_guard,

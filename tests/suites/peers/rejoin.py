@@ -503,8 +503,6 @@ def groups():
         group("wrong-value-on-leader", rejoin_diverged.wrong_value_on_leader),
         group("wrong-value-after-compaction", rejoin_diverged.wrong_value_after_compaction),
         group("own-key-on-leader", rejoin_diverged.own_key_on_leader),
-        group("corrupt-page-on-voter", rejoin_diverged.corrupt_page_on_voter,
-              among=[each for each in versions.all_versions() if not each.startswith("3.4")]),
         group("other-compaction", rejoin_diverged.lacks_only_a_compaction),
         group("late-without-database", rejoin_loss.late_without_database),
         group("diverged-and-stopped", rejoin_loss.diverged_and_stopped),

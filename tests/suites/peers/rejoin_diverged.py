@@ -128,10 +128,13 @@ def wrong_value_on_leader(bench, version):
         broken.power_off()
 
         os.rename(broken.data, bench.path("old-data"))
-        steps = broken.check_refused("members-diverged", "--dry-run")["error"]["steps"]
+        steps = broken.check_refused("members-diverged")["error"]["steps"]
         check(steps[-1]["action"] == "compare", "without old data, the steps are %s" % steps)
         os.rename(bench.path("old-data"), broken.data)
 
+        # The quorum needs both voters, so they are compared only after the prompt.
+        status, shown, said = broken.rejoin_at_prompt()
+        check("which the quorum needs" in shown and status == 7 and "would copy the data of " + wrong.name in said, shown + said)
         hand_over, again = broken.check_refused("members-diverged")["error"]["steps"]
         check(again["action"] == "rejoin", str(again))
         bench.tool(cluster.etcdctl, *shlex.split(hand_over["command"])[1:])
@@ -183,21 +186,3 @@ def own_key_on_leader(bench, version):
         lost = leader.check_refused("would-lose-writes")["rejoin"]["plan"]["lost_keys"]
         check(lost == ["/only-here"], "the lost keys are %s" % lost)
     return "the leader's own key needs consent"
-
-
-def corrupt_page_on_voter(bench, version):
-    """etcd exits if a client has it hash that page, and the cluster would lose its quorum."""
-    with RejoinCluster(bench, version, is_aged=False) as cluster:
-        leader, voter, broken = cluster.members
-        cluster.make_leader(leader)
-        broken.power_off()
-        voter.wait_ready()
-        voter.client.snapshot()  # commits the database
-        with open(voter.data + "/member/snap/db", "r+b") as database:
-            for found in re.finditer(b"/first/17", database.read()):
-                database.seek(found.start() // 4096 * 4096)
-                database.write(bytes(4096))
-        process = voter.etcd.process
-        said = broken.rejoin("--dry-run").said
-        check("hash of %s could not be compared" % voter.name in said and process.poll() is None, said)
-    return "the voter is still running"

@@ -4,6 +4,7 @@ supervisor that restarts etcd with unchanged flags. No client writes unless a ca
 import contextlib
 import json
 import os
+import pty
 import shutil
 import signal
 import subprocess
@@ -83,6 +84,21 @@ class RejoiningMember(SupervisedMember):
         if self.cluster.auth:
             arguments, options = (*arguments, "--user", "root"), {**options, "stdin": PASSWORD + "\n"}
         return self.run("rejoin", self.data, "--timeout=%d" % SECONDS, *arguments, **options)
+
+    def rejoin_at_prompt(self, meanwhile=lambda: None):
+        """Confirms a rejoin on a terminal. Returns the exit code, the plan and the standard error."""
+        terminal, other_end = pty.openpty()
+        words = self.command("setsid", "-cw", self.cluster.bench.program, "rejoin", self.data, "--accept-loss")
+        with subprocess.Popen(words, stdin=other_end, stdout=other_end, stderr=subprocess.PIPE, text=True) as run:
+            os.close(other_end)
+            shown = ""
+            while "to cancel" not in shown:
+                shown += os.read(terminal, 4096).decode(errors="replace")
+            meanwhile()
+            os.write(terminal, self.name.encode() + b"\n")
+            said = run.communicate()[1]
+        os.close(terminal)
+        return run.returncode, " ".join(shown.split()), " ".join(said.split())
 
     def files(self):
         """Returns a fingerprint of the data. Of the files of a running etcd, it has only the directories."""

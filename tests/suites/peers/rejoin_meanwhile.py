@@ -5,11 +5,9 @@ import concurrent.futures
 import glob
 import json
 import os
-import pty
 import shlex
 import shutil
 import signal
-import subprocess
 
 from alarms import set_alarm
 from bench import check
@@ -41,13 +39,6 @@ def as_diagnosed(bench, version):
     return "the quota, the alarm and the login are known beforehand"
 
 
-def read_until(terminal, ending):
-    text = ""
-    while ending not in text:
-        text += os.read(terminal, 4096).decode(errors="replace")
-    return " ".join(text.split())
-
-
 def writes_at_prompt(bench, version):
     """The member runs as a cluster of its own, and accepts writes while rejoin waits at its prompt."""
     with RejoinCluster(bench, version) as cluster:
@@ -59,19 +50,14 @@ def writes_at_prompt(bench, version):
         member.client.snapshot()   # commits the database
         members = first.client.members()
 
-        terminal, other_end = pty.openpty()
-        words = member.command("setsid", "-cw", bench.program, "rejoin", member.data, "--accept-loss")
-        with subprocess.Popen(words, stdin=other_end, stdout=other_end, stderr=subprocess.PIPE, text=True) as run:
-            os.close(other_end)
-            shown = read_until(terminal, "to cancel")
+        def write():
             for number in range(60):
                 member.client.put(b"/meanwhile/%d" % number, b"")
             member.client.snapshot()
-            os.write(terminal, member.name.encode() + b"\n")
-            said = " ".join(run.communicate()[1].split())
-        os.close(terminal)
+
+        status, shown, said = member.rejoin_at_prompt(write)
         check("/before" in shown and "This loses 1 key " in shown, shown)
-        check(run.returncode == 7 and "61 keys" in said, said)
+        check(status == 7 and "61 keys" in said, said)
         check("next etcd-rescue diagnose" in said and "override etcd-rescue rejoin" in said, said)
         check(first.client.members() == members and os.listdir(member.data) == ["member"], "the refusal left a change")
     return "a consent to 1 key does not cover 61"

@@ -268,5 +268,6 @@ commands:
     prints: |
       etcd on m1 is healthy.
       cluster   m2 and m3 are running and have a leader
-      checked   the WAL confirms only the values of 3 recent revisions
+      checked   hash compared with m2 and m3; the WAL confirms only the values of 3
+                recent revisions
       next      nothing to do

@@ -166,4 +166,5 @@ commands:
     prints: |
       etcd on m1 is healthy.
       cluster   m2 and m3 are running and have a leader
+      checked   hash compared with m2 and m3
       next      nothing to do

@@ -102,6 +102,7 @@ commands:
     prints: |
       etcd on m1 is healthy.
       cluster   m2 is running and has a leader
+      checked   hash compared with m2
       next      nothing to do
   - diagnose: m1/2
     like: m1

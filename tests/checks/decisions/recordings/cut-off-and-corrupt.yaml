@@ -223,4 +223,5 @@ commands:
     prints: |
       etcd on m3 is healthy.
       cluster   m1 and m2 are running and have a leader
+      checked   hash compared with m1 and m2
       next      nothing to do

@@ -274,5 +274,6 @@ commands:
     prints: |
       etcd on m3 is healthy.
       cluster   m1 and m2 are running and have a leader
-      checked   the WAL confirms only the values of 1 recent revision
+      checked   hash compared with m1 and m2; the WAL confirms only the values of 1
+                recent revision
       next      nothing to do

@@ -238,6 +238,7 @@ commands:
       etcd on m1 works, but its cluster has lost redundancy: m3 is down.
       evidence  2 of 3 voting members are available, and quorum requires 2
       cluster   m2 is running and has a leader; m3: connection refused
+      checked   hash compared with m2, but not with m3
       next      on m3: etcd-rescue diagnose
   - diagnose: m2
     like: m1
@@ -282,6 +283,7 @@ commands:
       etcd on m2 works, but its cluster has lost redundancy: m3 is down.
       evidence  2 of 3 voting members are available, and quorum requires 2
       cluster   m1 is running and has a leader; m3: connection refused
+      checked   hash compared with m1, but not with m3
       next      on m3: etcd-rescue diagnose
   - diagnose: m3/2
     like: m3
@@ -636,5 +638,6 @@ commands:
     prints: |
       etcd on m2 is healthy.
       cluster   m1 and m3 are running and have a leader
-      checked   the WAL confirms only the values of 1 recent revision
+      checked   hash compared with m1 and m3; the WAL confirms only the values of 1
+                recent revision
       next      nothing to do

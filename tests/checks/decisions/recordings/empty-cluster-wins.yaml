@@ -404,7 +404,8 @@ commands:
     prints: |
       etcd on m2 is healthy.
       cluster   m3 is running and has a leader
-      checked   the WAL confirms only the values of 1 recent revision
+      checked   hash compared with m3; the WAL confirms only the values of 1 recent
+                revision
       next      nothing to do
   - diagnose: m3/4
     like: m2/3
@@ -462,7 +463,8 @@ commands:
     prints: |
       etcd on m3 is healthy.
       cluster   m2 is running and has a leader
-      checked   the WAL confirms only the values of 47 recent revisions
+      checked   hash compared with m2; the WAL confirms only the values of 47 recent
+                revisions
       next      nothing to do
   - diagnose: m1/3
     like: m1

@@ -190,7 +190,8 @@ commands:
     prints: |
       etcd on m2 is healthy.
       cluster   m1 is running and has a leader
-      checked   the WAL confirms only the values of 32 recent revisions
+      checked   hash compared with m1; the WAL confirms only the values of 32 recent
+                revisions
       note      an earlier rejoin has left its marker file, which can be removed:
                 rm /var/lib/etcd/before-rejoin-1/unfinished
       next      nothing to do

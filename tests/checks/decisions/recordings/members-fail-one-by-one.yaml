@@ -114,6 +114,7 @@ commands:
     prints: |
       etcd on m1 is healthy.
       cluster   m2 and m3 are running and have a leader
+      checked   hash compared with m2 and m3
       next      nothing to do
   - diagnose: m1/2
     like: m1
@@ -154,6 +155,7 @@ commands:
       evidence  2 of 3 voting members are available, and quorum requires 2 (etcd logs
                 "lost TCP streaming connection with remote peer")
       cluster   m2 is running and has a leader; m3: connection refused
+      checked   hash compared with m2, but not with m3
       next      on m3: etcd-rescue diagnose
   - diagnose: m1/3
     like: m1

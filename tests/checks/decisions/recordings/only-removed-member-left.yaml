@@ -278,5 +278,6 @@ commands:
     prints: |
       etcd on m2 is healthy.
       cluster   m1 and m3 are running and have a leader
-      checked   the WAL confirms only the values of 3 recent revisions
+      checked   hash compared with m1 and m3; the WAL confirms only the values of 3
+                recent revisions
       next      nothing to do

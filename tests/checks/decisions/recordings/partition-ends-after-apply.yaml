@@ -252,4 +252,5 @@ commands:
     prints: |
       etcd on m2 is healthy.
       cluster   m1 and m3 are running and have a leader
+      checked   hash compared with m1 and m3
       next      nothing to do

@@ -111,6 +111,7 @@ commands:
     prints: |
       etcd on m1 is healthy.
       cluster   m2 and m3 are running and have a leader
+      checked   hash compared with m2 and m3
       note      An upgrade of m1 to etcd 3.6 would fail: promoted members are still
                 recorded as learners. `etcd-rescue check` shows the fix.
       next      nothing to do
@@ -168,4 +169,5 @@ commands:
     prints: |
       etcd on m1 is healthy.
       cluster   m2 and m3 are running and have a leader
+      checked   hash compared with m2 and m3
       next      nothing to do

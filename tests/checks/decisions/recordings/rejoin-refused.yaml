@@ -197,6 +197,7 @@ commands:
       evidence  2 of 3 voting members are available, and quorum requires 2 (etcd logs
                 "lost TCP streaming connection with remote peer")
       cluster   m1 is running and has a leader; m2: connection refused
+      checked   hash compared with m1, but not with m2
       next      on m2: etcd-rescue diagnose
   - diagnose: m2/2
     like: m2
@@ -296,4 +297,5 @@ commands:
     prints: |
       etcd on m1 is healthy.
       cluster   m2 and m3 are running and have a leader
+      checked   hash compared with m2 and m3
       next      nothing to do

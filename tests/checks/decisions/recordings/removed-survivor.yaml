@@ -406,5 +406,6 @@ commands:
     prints: |
       etcd on m3 is healthy.
       cluster   m1 and m2 are running and have a leader
-      checked   the WAL confirms only the values of 2 recent revisions
+      checked   hash compared with m1 and m2; the WAL confirms only the values of 2
+                recent revisions
       next      nothing to do

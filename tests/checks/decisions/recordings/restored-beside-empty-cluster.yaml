@@ -476,5 +476,6 @@ commands:
     prints: |
       etcd on m2 is healthy.
       cluster   m1 and m3 are running and have a leader
-      checked   the WAL confirms only the values of 1 recent revision
+      checked   hash compared with m1 and m3; the WAL confirms only the values of 1
+                recent revision
       next      nothing to do

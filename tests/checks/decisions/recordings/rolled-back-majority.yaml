@@ -222,6 +222,7 @@ commands:
       etcd on m1 works, but its cluster has lost redundancy: m3 is down.
       evidence  2 of 3 voting members are available, and quorum requires 2
       cluster   m2 is running and has a leader; m3: connection refused
+      checked   hash compared with m2, but not with m3
       next      on m3: etcd-rescue diagnose
   - diagnose: m2
     like: m1
@@ -266,6 +267,7 @@ commands:
       etcd on m2 works, but its cluster has lost redundancy: m3 is down.
       evidence  2 of 3 voting members are available, and quorum requires 2
       cluster   m1 is running and has a leader; m3: connection refused
+      checked   hash compared with m1, but not with m3
       next      on m3: etcd-rescue diagnose
   - diagnose: m3/2
     like: m3
@@ -363,4 +365,5 @@ commands:
     prints: |
       etcd on m3 is healthy.
       cluster   m1 and m2 are running and have a leader
+      checked   hash compared with m1 and m2
       next      nothing to do
