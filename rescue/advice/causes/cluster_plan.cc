@@ -49,6 +49,16 @@ std::vector<NodeReport> Identify(const std::vector<NodeReport>& reports) {
   std::ranges::remove_copy_if(reports, std::back_inserter(nodes), is_anonymous);
   Members listed;
   for (const NodeReport& node : nodes) listed = Joined({listed, node.member.others});
+  // Without its WAL, a member of K3s starts again at localhost, with its old name and client URL.
+  for (NodeReport& node : nodes) {
+    raftlog::Member& own = node.member.member;
+    const auto former = std::ranges::find_if(listed, [&](const raftlog::Member& it) {
+      return it.name == own.name && HaveCommonUrl(it.client_urls, own.client_urls) &&
+             std::ranges::none_of(it.client_urls, IsLoopback);
+    });
+    if (former != listed.end() && std::ranges::all_of(own.peer_urls, IsLoopback))
+      own.peer_urls = former->peer_urls;
+  }
   for (const NodeReport& report : reports) {
     if (!is_anonymous(report) || report.member.has_data) continue;
     const auto named = std::ranges::find(listed, report.file, [](const raftlog::Member& member) {

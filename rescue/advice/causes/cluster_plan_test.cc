@@ -38,6 +38,20 @@ Disk RescuedWith(std::uint64_t own_writes) {
   return {.cluster_id = 1, .history = {20, 1, own_writes}, .members = 1, .rescue = Rescue{20}};
 }
 
+TEST_CASE("AMemberThatHasStartedAgainAtLocalhostIsStillTheSameNode") {
+  std::vector<NodeReport> reports =
+      ReportsOfDisks({OfThree({20}), {.cluster_id = 2, .history = {10}, .members = 0b010}});
+  raftlog::Member& listed = reports[0].member.others.front();
+  raftlog::Member& own = reports[1].member.member;
+  listed.client_urls = own.client_urls = {"https://10.0.0.2:2379"};
+  const std::string kept = PlanCluster(reports).value().kept;
+  own.peer_urls = {"http://localhost:2380"};
+  reports[1].member.others.clear();
+  CHECK(PlanCluster(reports).value().kept == kept);
+  own.client_urls = {"https://10.0.0.9:2379"};
+  CHECK(!PlanCluster(reports));
+}
+
 std::string StepsOfPlan(const ClusterPlan& plan) {
   std::string text;
   for (const Steps& steps : plan.steps) {

@@ -30,9 +30,10 @@ HashAnswer AskForHash(const datadir::Target& target, const Peer& peer, std::uint
                                    .body = fmt::format(R"({{"revision":{}}})", revision)});
   HashAnswer answer;
   if (!response) {
-    answer.fault = response.error().code == http::failure::kTimeout
-                       ? fmt::format("did not hash its database within {} s", time.count())
-                       : "failed to hash its database, which may be corrupt";
+    answer.is_dropped = response.error().code != http::failure::kTimeout;
+    answer.fault = answer.is_dropped
+                       ? "failed to hash its database, which may be corrupt"
+                       : fmt::format("did not hash its database within {} s", time.count());
     return answer;
   }
   if (response->status != 200) {
@@ -88,6 +89,14 @@ bool Lists(const Peer& peer, const Peer& other) {
   return compat::Contains(peer.members, other.member.id, &raftlog::Member::id);
 }
 
+std::optional<std::uint64_t> AskClientMetric(const datadir::Target& target, const Peer& peer,
+                                             std::string_view name) {
+  for (const std::string& url : peer.client_urls) {
+    if (const auto value = AskMetric(target, url, name)) return value;
+  }
+  return std::nullopt;
+}
+
 // etcd parses its whole database when it starts, and serves no client before it has had a leader.
 bool WaitsSinceItsStart(const datadir::Target& target, const Peer& peer) {
   return !peer.has_leader.is_yes() && IgnoresClients(target, peer, kToTellStatus);
@@ -140,7 +149,23 @@ void HashComparison::NoteWhoHasStopped() {
 
 HashAnswer HashComparison::AskIfSpared(std::size_t number, std::uint64_t revision) {
   if (has_failed() || !CanSpare(number)) return {};
+  // If etcd 3.4 lacks the revision, it says nothing, and closes the connection after five seconds.
+  const bool may_drop = revision != 0 && voters_[number].read == ReadCheck::kUnsupported;
+  if (may_drop) {
+    const Peer& peer = voters_[number];
+    HashAnswer lack;
+    lack.is_future = AskRevision(target_, peer, database_size_).value_or(revision) < revision;
+    lack.is_compacted =
+        AskClientMetric(target_, peer, "etcd_debugging_mvcc_compact_revision") >= revision;
+    if (lack.is_future || lack.is_compacted) return lack;
+  }
   HashAnswer answer = AskForHash(target_, voters_[number], revision, database_size_);
+  if (answer.is_dropped && may_drop) {
+    answer = AskForHash(target_, voters_[number], 0, database_size_);
+    if (std::exchange(answer.hash, std::nullopt)) {
+      (answer.revision < revision ? answer.is_future : answer.is_compacted) = true;
+    }
+  }
   if (answer.hash) results_[number].has_read_database = true;
   results_[number].fault = answer.fault;
   NoteWhoHasStopped();
@@ -243,11 +268,7 @@ std::optional<std::uint64_t> AskRevision(const datadir::Target& target, const Pe
   EtcdClient client({LoadTlsForProbe(ClientTlsFiles(target)), {}, {}}, kToTellStatus);
   if (const auto status = AskStatus(client, peer)) return status->first.revision;
   if (!client.lacks_login()) return std::nullopt;
-  for (const std::string& url : peer.client_urls) {
-    if (const auto revision = AskMetric(target, url, "etcd_debugging_mvcc_current_revision"))
-      return revision;
-  }
-  return std::nullopt;
+  return AskClientMetric(target, peer, "etcd_debugging_mvcc_current_revision");
 }
 
 }  // namespace rescue::live

@@ -27,6 +27,7 @@ struct MemberHash {
 struct HashAnswer : MemberHash {
   bool is_future = false;
   bool is_compacted = false;
+  bool is_dropped = false;
 };
 
 class HashComparison {
