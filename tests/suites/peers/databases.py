@@ -170,7 +170,7 @@ def restore(bench, member, source):
     """Our restore into the member's data directory, which is not there; its plan."""
     folder.remove_folder(member.data_dir)
     done = bench.rescue.run("apply", "--data-dir", member.data_dir, "--strategy", "restore", "--from", source,
-                            "--name", NAME, "--peer-url", member.peer_url, "--yes", "--json")
+                            "--name", NAME, "--peer-url", member.peer_url, "--bump-revision=0", "--yes", "--json")
     check(done.status == 0, done.describe())
     return done.json()["plan"]
 

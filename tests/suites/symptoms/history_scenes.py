@@ -4,7 +4,7 @@ import os
 import re
 import shutil
 
-from etcdlab import check, folder
+from etcdlab import check, folder, page_faults
 from etcdlab.client import EtcdError, b64, revision_of
 from etcdlab.waiting import wait_until
 from lab import UNIT, write_file
@@ -176,6 +176,23 @@ def failed_guards_are_a_warning_everywhere(lab):
     check([warns(command) for command in commands[:3]] == [1, 1, 1], "not once beside etcd")
     member.stop()
     check([warns(command) for command in commands] == [1, 1, 1, 2], "not once for each copy")
+
+
+@scene("member-unreadable")
+def voter_cannot_hash(lab):
+    """The voter may crash when it is asked, so only the first command can name this cause."""
+    own, _, spoiled = lab.start(3)
+    own.client.put(b"/cold", b"v" * 700)
+    lab.write("later", 200)
+    spoiled.commit()
+    database = spoiled.data + "/member/snap/db"
+    page = page_faults.Pages(database).current[b"/cold"].page
+    page_faults.overwrite(database, page * page_faults.PAGE + 23, b"\x10")
+    done = diagnose(lab, own.data)
+    check(done.status == 1 and "etcd on %s failed to hash" % spoiled.name in done.stdout, done.describe())
+    check("is corrupt" in diagnose(lab, spoiled.data).stdout, "diagnose there does not find the page")
+    lab.write("afterwards", 1)
+    lab.shown.add("member-unreadable")
 
 
 @scene("hidden-learner", only=lambda version: version.startswith("3.5."))

@@ -142,7 +142,7 @@ def who_has_only_a_backup_is_led(bench):
     check("etcd-rescue plan DIR --from " + backup in said, said)
     said = bench.run("plan", data, "--from", backup).stdout
     check("--name $(hostname) --peer-url https://ADDRESS:2380" in said, said)
-    said = bench.run("apply", data, "--from", backup, "--name", "cp-1", "--peer-url", "https://10.0.0.1:2380", "--yes").stdout
+    said = bench.run("apply", data, "--from", backup, "--name", "cp-1", "--peer-url", "https://10.0.0.1:2380", "--bump-revision=0", "--yes").stdout
     for command in ("kubeadm init --config FILE --ignore-preflight-errors=DirAvailable--var-lib-etcd", "then on every node: systemctl restart kubelet"):
         check(command + "\n" in said, "%r was not said:\n%s" % (command, said))
     return "plan, name, kubeadm init"
@@ -266,7 +266,7 @@ def the_node_says_where_etcd_is(bench):
 
 
 def a_new_machine_knows_its_names(bench):
-    """Only a backup is left: host name and address are the new member's, the plan shows them, and scripts get the whole command."""
+    """Only a backup is left: host name and address are the new member's, the plan shows them, and scripts get the same."""
     backup = bench.path("backup.db")
     check(bench.run("snapshot", "save", "--data-dir", bench.survivor(), "--out", backup).returncode == 0, "snapshot save")
     node = Node(bench)
@@ -279,9 +279,7 @@ def a_new_machine_knows_its_names(bench):
     own = ["--name", "cp-9", "--peer-url", "https://10.9.0.12:2380"]
     plan = node.says("plan", "/var/lib/etcd", "--from", backup)
     check("member    cp-9 at https://10.9.0.12:2380 (this machine's host name" in plan and next_command(plan)[4:8] == own, plan)
-    said = node.says("apply", "/var/lib/etcd", "--from", backup, "--yes", status=2)
-    check(next_command(said) == ["apply", "/var/lib/etcd", "--from", backup, *own, "--yes"], said)
-    node.says(*next_command(said))
+    node.says("apply", "/var/lib/etcd", "--from", backup, "--yes")
     members = node.says("members", "/var/lib/etcd")
     check("cp-9 " in members and own[-1] in members, members)
     return "cp-9 at 10.9.0.12"
