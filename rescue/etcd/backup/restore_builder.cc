@@ -74,7 +74,6 @@ Status RestoreBuilder::Build(FileSystem& data, const edit::BuildDirectory& edit)
     RETURN_IF_ERROR(CopyBase(source, data, backend));
     return ApplyDeltas(source, data, backend, reading);
   }));
-  if (!plan_.options.compact) RETURN_IF_ERROR(RemoveGaps(data, backend));
   // Without a matching checksum, only the keys can vouch for the copy. Those of a chain that was
   // skipped do not count.
   const auto keys = used.moment.keys || (built_.digest_matches && !source_.moment.keys)
@@ -177,18 +176,16 @@ Status RestoreBuilder::ApplyDeltas(const Source& source, FileSystem& data,
   return {};
 }
 
-// A snapshot has the gaps of the member that it was taken from.
+// A backup has the gaps of the member that it was taken from.
 Status RestoreBuilder::RemoveGaps(FileSystem& data, const std::string& backend) {
   ASSIGN_OR_RETURN(const auto file, data.Open(backend));
-  const auto gaps = etcd::PlanGapRemoval(*file, backend);
-  // CheckMember describes a corrupt page.
-  if (!gaps) return gaps.error().kind == ErrorKind::kDataDamaged ? Status() : Fail(gaps.error());
-  RETURN_IF_ERROR(etcd::NeedRemovableGaps(*gaps));
-  for (const edit::Edit& edit : gaps->edits) {
+  ASSIGN_OR_RETURN(const auto gaps, etcd::PlanGapRemoval(*file, backend));
+  RETURN_IF_ERROR(etcd::NeedRemovableGaps(gaps));
+  for (const edit::Edit& edit : gaps.edits) {
     const auto& write = std::get<edit::WriteRange>(edit);
     RETURN_IF_ERROR(data.WriteAt(backend, write.offset, write.bytes));
   }
-  if (gaps->revision != 0) built_.notes.push_back(etcd::DescribeGapRemoval(*gaps));
+  if (gaps.revision != 0) built_.notes.push_back(etcd::DescribeGapRemoval(gaps));
   return {};
 }
 
@@ -238,8 +235,11 @@ Status RestoreBuilder::CheckMember(FileSystem& data, const std::string& place) {
     if (progress_) progress_("verifying the restored member", done, total);
   };
   ASSIGN_OR_RETURN(const auto findings, etcd::Inspect(member, whole));
-  const auto verdict = etcd::Verify(findings);
-  return verdict ? Status() : RejectMember(verdict.error());
+  if (const auto verdict = etcd::Verify(findings); !verdict) return RejectMember(verdict.error());
+  // Looking for gaps would nearly double the time of a restore, and etcd itself leaves none.
+  const bool is_as_etcd_wrote_it = built_.digest_matches && source_.damage.evidence.empty() &&
+                                   findings.check && findings.check->flaws.empty();
+  return is_as_etcd_wrote_it ? Status() : RemoveGaps(data, JoinPath(place, "snap/db"));
 }
 
 Status RehearseMember(const FileView& data, const Source& source, const RestorePlan& restore) {

@@ -167,11 +167,12 @@ TEST_CASE("A store of any compression gives every record exactly as etcd wrote i
   CHECK(RecordsOf(*directory.data) == RecordsUntil(history, 1000, built->base_revision));
 }
 
-TEST_CASE("ASnapshotOfAMemberThatHasLostRecordsIsRestoredWithoutItsGaps") {
-  StoreFolder store;
-  store.Full(SampleHistory(199).Without(100, 120), 200, 1000);
+TEST_CASE("ACopyOfADatabaseThatHasLostRecordsIsRestoredWithoutItsGaps") {
+  const StoreFolder store;
+  store.File("copy.db", etcd::testing::MakeBackend(SampleHistory(199).Without(100, 120)).bytes());
   const Directory directory;
-  const auto built = Restore(*directory.data, store.path(), {});
+  const auto built = Restore(*directory.data, store.path(), {.path = "copy.db", .source = {}});
+  INFO((built ? std::string() : built.error().message));
   REQUIRE(built);
   CHECK(std::ranges::any_of(built->notes,
                             [](const auto& note) { return note.contains("has gaps"); }));
