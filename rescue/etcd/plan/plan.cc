@@ -230,7 +230,8 @@ Result<Rehearsal> RehearseOn(const FileView& data, const Findings& before, Plan&
     return RehearsalFailed(
         fmt::format("etcd would fail to read {}", after.check->unreadable.front().reason));
   }
-  if (before.MayHaveGaps() || plan.strategy == Strategy::kRebuild) {
+  // The overlay shows the source of a compacted copy, which itself has only one record of each key.
+  if ((before.MayHaveGaps() || plan.strategy == Strategy::kRebuild) && !plan.compacts_database()) {
     RETURN_IF_ERROR(CheckVersions(**overlay, after.backend_path));
   }
   if (!after.check) {

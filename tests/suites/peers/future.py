@@ -14,6 +14,7 @@ LEASE = 77
 REPAIRS = {
     "lossy": [],
     "lossy-without-bump": ["--bump-revision", "0"],
+    "compact": ["--compact"],
     "merge": ["--from", "BACKUP", "--merge"],
     "restore-without-wal": ["--strategy", "restore", "--name", NAME],
 }
