@@ -73,6 +73,7 @@ std::vector<MemberHash> HashVoters(const std::vector<const CannedPort*>& ports,
   std::vector<raftlog::Member> members(size);
   for (std::size_t i = 0; i < size; ++i) members[i].id = i + 1;
   std::vector<Peer> peers;
+  peers.reserve(ports.size());
   for (std::size_t i = 0; i < ports.size(); ++i) {
     peers.push_back({.member = members[i],
                      .contact = Contact::kAnswered,
