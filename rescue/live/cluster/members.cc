@@ -4,6 +4,7 @@
 #include "rescue/live/cluster/cluster_state.h"
 #include "rescue/live/cluster/member_checks.h"
 #include "rescue/live/cluster/member_hashes.h"
+#include "rescue/live/cluster/peer_probe.h"
 
 namespace rescue::live {
 namespace {
@@ -86,8 +87,15 @@ void HashBesideWaitingMember(const datadir::Target& target, const etcd::Findings
   auto theirs = ask(0);
   const std::uint64_t own_revision = findings.backend->latest.main;
   if (theirs && theirs->revision > own_revision) theirs = ask(own_revision);
-  if (!theirs) return;
-  seen.others[static_cast<std::size_t>(peer - survey.others.begin())].hash = theirs;
+  causes::MemberState& other = seen.others[static_cast<std::size_t>(peer - survey.others.begin())];
+  if (!theirs) {
+    // A member in a crash loop may have exited since the probe.
+    const Peer now = ProbePeers(target, {}, {peer->member}).front();
+    if (now.contact == Contact::kRefused)
+      other = StateOf(now, /*is_outside=*/false, survey.is_from_elsewhere);
+    return;
+  }
+  other.hash = theirs;
   seen.self.hash = HashOnDisk(target, findings, *theirs);
 }
 
