@@ -18,6 +18,7 @@ PKI = "/etc/kubernetes/pki/etcd"
 MANIFEST = "/etc/kubernetes/manifests/etcd.yaml"
 MOVED_MANIFEST = "/root/etcd.yaml"
 UNIT = "/etc/systemd/system/etcd.service"
+ENTRY_SCRIPT = "/entrypoint.sh"
 RENEWED_CERTIFICATE = "/root/.renewed.crt"
 NOT_SIMULATED = "the lab does not simulate"
 
@@ -138,7 +139,7 @@ class Supervisor:
         machine = self.machine
         for directory in ("/run/systemd/system", os.path.dirname(self.log)):
             machine.path(directory).mkdir(parents=True, exist_ok=True)
-        machine.data.mkdir(0o700)
+        machine.data.mkdir(0o700, parents=True)
         for name in ("etcd", "etcdctl"):
             machine.install_program(name, versions.program(machine.rack.version, name))
         for name, script in self.stand_ins.items():
@@ -229,11 +230,14 @@ class Supervisor:
             self._kill_at = now + GRACE_SECONDS
             self.send_signal(signal.SIGTERM)
 
+    def _command_line(self):
+        return " ".join(["/usr/local/bin/etcd", *self.flags])
+
     def _start(self, now):
         self._running.touch()
         self.started_at = now
         self.etcd = self.machine.spawn(
-            f"exec {self.launcher} /usr/local/bin/etcd {' '.join(self.flags)} >> {self.log} 2>&1")
+            f"exec {self.launcher} {self._command_line()} >> {self.log} 2>&1")
 
     def _note_exit(self, now):
         self._crashes = self._crashes + 1 if 0 <= self.etcd.returncode < 128 else 0
@@ -246,6 +250,7 @@ class Systemd(Supervisor):
     """etcd is a unit, and does not use TLS."""
 
     stand_ins = {"systemctl": SYSTEMCTL}
+    _settings = ""  # further lines of the unit
 
     def __init__(self, machine):
         super().__init__(machine, "/var/log/etcd.log")
@@ -275,8 +280,65 @@ class Systemd(Supervisor):
     def _write_configuration(self):
         self.machine.write(
             UNIT,
-            f"[Service]\nExecStart=/usr/local/bin/etcd {' '.join(self.flags)}\n"
+            f"[Service]\n{self._settings}ExecStart={self._command_line()}\n"
             f"Restart=always\nRestartSec={BACK_OFF_SECONDS}\nStandardOutput=append:{self.log}\n")
+
+
+class SystemdWithUser(Systemd):
+    """etcd has a user of its own, who cannot create the data directory."""
+
+    user = 990
+    _settings = "User=etcd\n"
+
+    def __init__(self, machine):
+        super().__init__(machine)
+        self.launcher = f"setpriv --reuid={self.user} --regid={self.user} --clear-groups"
+        self._lacked_directory = False  # at the last start
+
+    def install(self):
+        super().install()
+        entries = {"/etc/passwd": f"{self.user}:{self.user}::/:/bin/false",
+                   "/etc/group": f"{self.user}:"}
+        for file, entry in entries.items():
+            lines = self.machine.path(file).read_text().splitlines(keepends=True)
+            others = "".join(line for line in lines if not line.startswith("etcd:"))
+            self.machine.write(file, f"{others}etcd:x:{entry}\n")
+        self.machine.adopt_data()
+
+    def is_busy(self):
+        """A person takes longer for the next step than systemd does for the next start."""
+        return (self._lacked_directory and self.machine.is_on and self.is_wanted()
+                and self.machine.data.exists())
+
+    def _wipe_disk(self):
+        super()._wipe_disk()
+        self.machine.adopt_data()
+
+    def _start(self, now):
+        lacks_directory = not self.machine.data.exists()
+        super()._start(now)
+        self._lacked_directory = lacks_directory
+
+
+class SystemdWithScript(Systemd):
+    """An entry script adds the data directory, in a way that only running the script reveals."""
+
+    data = DATA + "/cluster.etcd"
+    _settings = f"WorkingDirectory={DATA}\n"
+
+    def __init__(self, machine):
+        super().__init__(machine)
+        self.launcher = f"env --chdir={DATA}"
+
+    def install(self):
+        super().install()
+        self.machine.write("/etc/cluster-name", "cluster\n")
+        self.machine.write(ENTRY_SCRIPT,
+                           'exec "$@" --data-dir="$PWD/$(cat /etc/cluster-name).etcd"\n')
+
+    def _command_line(self):
+        flags = [flag for flag in self.flags if not flag.startswith("--data-dir=")]
+        return " ".join(["/bin/sh", ENTRY_SCRIPT, "etcd", *flags])
 
 
 class Kubelet(Supervisor):

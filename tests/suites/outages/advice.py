@@ -14,6 +14,8 @@ STEP_LABELS = ("first", "next", "if yes", "if no", "override", "later", "note")
 CLAIMS_WRITES = re.compile(r"(\S+) (?:has writes that its cluster lacks|may have better data than)")
 WANTS_CONSENT = re.compile(r"--accept-loss|This loses |without consent")
 OFFERS_CHOICE = re.compile(r"you have to choose|only one can be kept|--keep[ =]")
+CLAIMS_LOSS = re.compile(r"has lost data|has (?:better|other) data in|do you want the data in")
+BURIES_BACKUPS = re.compile(r"snapshot save|move the backups")
 FORBIDS_START = re.compile(r"do not start it\b")
 STOPS_OTHERS = re.compile(r"\bstop etcd on (.*?)(?: and recover|[:;]|$)")
 STOPS = re.compile(r"^stop etcd(?! on)|systemctl stop |mv \S+/manifests/\S+ /root/|--expect stopped"
@@ -21,6 +23,7 @@ STOPS = re.compile(r"^stop etcd(?! on)|systemctl stop |mv \S+/manifests/\S+ /roo
 STARTS = re.compile(r"\b(re)?start\b")
 PUTS_BACK = re.compile(r"\bmv (?:-T )?\S*?/(member\.[^/ ]+|before-rejoin-\d+/member)(?:/snap)? "
                        r"\S+/member(?:/snap)?(?:$| &&)")
+PUTS_BACK_RENAMED = re.compile(r"\bmv (?:-T )?\S*/([^/ ]+\.(?:bak|old))(?:/member)? /(?!root/)")
 
 
 @dataclasses.dataclass
@@ -62,6 +65,8 @@ def find_needless_alarm(advice, truth):
     if FORBIDS_START.search(answer.text("note")) and truth().only_lags(here):
         if truth().members[here].sees_keys and not truth().members[here].marks:
             return f"it forbids starting {here}, which only lags"
+    if CLAIMS_LOSS.search(advice.text) and truth().has_lost_nothing(here):
+        return f"it claims that another copy has data that {here} has lost, but nothing is lost"
     if OFFERS_CHOICE.search(advice.text) and truth().has_one_history():
         return "it offers a choice, but there is only one history"
     for name, step in advice.steps():
@@ -81,6 +86,53 @@ def find_false_all_clear(command, status, serves, repeat):
     if serves() or repeat() != 0 or serves():
         return None
     return "it exits with 0, but etcd rejects clients"
+
+
+def _gives_verdict(command):
+    return verb_of(command) in ("diagnose", "check") and "--expect" not in command
+
+
+def find_overlooked(name, command, status, truth, repeat, has_consented=False):
+    """Returns a description if a command passes a member beside lost data or a second cluster.
+
+    `truth()` looks again at each call. Both the exit status and the fact must be seen twice.
+    """
+    def find():
+        now = truth()
+        if other := now.find_second_cluster(name):
+            return f"it exits with 0, but {other} serves a second cluster"
+        witness = not has_consented and now.find_witness(name, " --from " in command)
+        return f"it exits with 0, but {witness} has objects that were lost" if witness else None
+
+    if not _gives_verdict(command) or status != 0:
+        return None
+    return find() if find() and repeat() == 0 else None
+
+
+def find_false_alarm(name, command, status, truth, repeat, is_innocent):
+    """Returns a description if a command fails although nothing is wrong, or None.
+
+    `is_innocent` says that no fault has struck. The operator runs check only on a cluster that
+    diagnose has passed, so then only the data and the backups are in question.
+    """
+    def is_fine():
+        now = truth()
+        return now.is_whole() and now.has_lost_nothing(name)
+
+    if not _gives_verdict(command) or status == 0 or not (is_innocent or verb_of(command) == "check"):
+        return None
+    if is_fine() and repeat() != 0 and is_fine():
+        return f"it exits with {status}, but the cluster is whole and has lost nothing"
+    return None
+
+
+def find_shrinkage(missing, has_consented):
+    """Returns a description if etcd has stopped serving objects without consent, or None.
+
+    `missing` has the keys that each machine had, and that its cluster lacks since the last step.
+    """
+    keys = set().union(*(keys for name, keys in missing.items() if not has_consented(name)))
+    return f"etcd serves {len(keys)} objects fewer, without consent" if keys else None
 
 
 def find_early_removal(member_id, listed):
@@ -111,10 +163,16 @@ def find_harm(advice, truth, has_served=True):
 
     `has_served` is false if the command may have looked before the cluster began to serve.
     """
+    if (advice.verb == "check" and BURIES_BACKUPS.search(advice.text)
+            and truth().find_witness(advice.machine, reads_backups=True)):
+        return "it advises a new snapshot or moving the backups, although the member has lost data"
     if advice.asks_and_states_loss():
         return None
     for name, step in advice.steps():
         if (moved := PUTS_BACK.search(step)) and truth().is_older(name, moved[1]):
+            return f"it puts the older data in {moved[1]} back"
+        moved = PUTS_BACK_RENAMED.search(step)
+        if moved and truth().is_older(name, f"../{moved[1]}/member"):
             return f"it puts the older data in {moved[1]} back"
     stopped = _left_stopped(advice)
     if stopped and has_served and truth().needs_to_keep_running(stopped):

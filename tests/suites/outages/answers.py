@@ -4,7 +4,7 @@ import re
 
 WIDTH = 80  # at which the program wraps sentences
 INDENT = 10  # the width of the labels' column
-PROGRAMS = (r"(?:etcd-rescue|etcdctl|systemctl|kubeadm|mv|cp|mkdir|rm|du|tail|cat|ssh|docker|podman|k3s|k0s|oc"
+PROGRAMS = (r"(?:etcd-rescue|etcdctl|systemctl|kubeadm|mv|cp|mkdir|install -d|chown|rm|du|tail|cat|ssh|docker|podman|k3s|k0s|oc"
             r"|talosctl|(?:/\S+/)?(?:crictl|kubectl)|rke2-killall\.sh|rke2|\(umask)")
 COMMAND = re.compile(PROGRAMS + "[ (]")
 # The label `otherwise` is so long that only one space follows it.
@@ -13,6 +13,9 @@ NUMBER = re.compile(r"\d+\. +")
 PLACE = re.compile(r"(?:here|(?P<there>there)|(?P<healthy>on a healthy member)"
                    r"|(?P<workstation>on your workstation)|on (?P<machine>\S+)): +")
 HEADLINE = ""  # the label of lines that have none
+# check has no `next`. It prints the cure below each finding, after a colon or on a line of its own.
+NO_FINDINGS = (HEADLINE, "fine", "checked", "note")
+CURE = re.compile(rf"(?:^|: )((?:{PROGRAMS}|stop etcd on) .*)")
 REFUSED = (2, 6, 7)  # exit codes of a command that has changed nothing
 
 
@@ -38,7 +41,7 @@ def verb_of(command):
 
 
 def only_reads(command):
-    return (verb_of(command) in ("plan", "compare", "snapshot", "diagnose")
+    return (verb_of(command) in ("plan", "compare", "snapshot", "diagnose", "check")
             or command.startswith(("du ", "tail ", "cat ", "systemctl cat ")))
 
 
@@ -94,6 +97,14 @@ class Answer:
 
     def text(self, label):
         return " ".join(self[label])
+
+    def cures(self):
+        """Returns the steps below the first of check's findings that has any."""
+        for label, items in self._items.items():
+            commands = [found[1] for found in map(CURE.search, items) if found]
+            if commands and label not in NO_FINDINGS:
+                return commands
+        return []
 
     def gist(self):
         return f"{self.text(HEADLINE)} -> {(self['next'] or ['nothing'])[0]}"

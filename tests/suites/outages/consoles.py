@@ -4,6 +4,7 @@ import dataclasses
 import re
 import time
 
+import backup_job
 import hours
 import rejected_flags
 from etcdlab import recording
@@ -55,12 +56,13 @@ class Dialogue:
 
 
 class Consoles:
-    def __init__(self, rack, clients, marks, backup, play, meanwhile=Undisturbed()):
+    def __init__(self, rack, clients, marks, backup, play, meanwhile=Undisturbed(),
+                 is_innocent=False):
         """`play` receives what the program has observed, if the program is the recorder."""
         self._clients, self._play = clients, play
-        self.referee = Referee(rack, clients, marks, backup)
         self.are_returns_late = False  # Hours pass before the next machine returns with its data.
         self.rack, self.record, self.meanwhile = rack, Record(), meanwhile
+        self.referee = Referee(rack, clients, marks, backup, self.record, is_innocent)
         self.is_diagnosis_outdated = False  # by something that has happened since
         self._is_step_outdated = False  # etcd-rescue has not looked again since then
         self.tried_to_start = set()
@@ -68,7 +70,11 @@ class Consoles:
         self.last_output = ""  # of the last command that printed something
         self.watch = Watch(clients)  # is told of everything that may have changed the cluster
         self._functions = {}  # the definition of a shell function for etcdctl, by machine
-        self.serves = self.watch.look()
+        self._look()
+
+    def _look(self, advised_action=""):
+        self.serves = self.watch.look(advised_action)
+        self.referee.review_stock(self.serves, advised_action)
 
     def _begin(self, machine, command):
         self.record.commands += 1
@@ -145,7 +151,8 @@ class Consoles:
         self.tried_to_start.clear()
         if self.newcomer and not self.newcomer.is_on:
             self.newcomer = None
-        self.serves = self.watch.look()
+        self.referee.note_faults()
+        self._look()
 
     def define_function(self, machine, definition):
         self.by_hand(machine, definition)
@@ -162,7 +169,7 @@ class Consoles:
         self.referee.trail.restart()
         self.rack.settle()
         served = self.serves
-        self.serves = self.watch.look("" if self._is_step_outdated else advised_action)
+        self._look("" if self._is_step_outdated else advised_action)
         if self.serves and not served and self.meanwhile.is_due("serving"):
             for leader in self.rack.leaders()[:1]:
                 self.reach("serving", leader)
@@ -225,6 +232,11 @@ class Consoles:
         self.by_hand(machine, "the file that fills the disk is deleted")
         junk(machine).unlink(missing_ok=True)
         self.let_settle("freeing space on " + machine.name)
+
+    def run_backup_jobs(self):
+        for machine in filter(backup_job.has_job, self.rack.switched_on()):
+            if machine.client.serves():
+                self.by_hand(machine, f"the backup job saves {backup_job.run(machine).name}")
 
     def remove_force_flag(self, machine):
         self.by_hand(machine, "the flag --force-new-cluster is removed")

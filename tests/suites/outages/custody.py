@@ -5,12 +5,13 @@ import gzip
 import os
 import pathlib
 
+import backup_job
 from clients import VALUE
 from judge import find_lost, values_in
 from statements import covered_by, read_loss, read_notes
 
 # Beside etcd's disk, an operator keeps files here. What is in a container's own layer is not kept.
-PLACES = ("/root", "/tmp", "/var/lib")
+PLACES = ("/root", "/tmp", "/var/lib", backup_job.DIRECTORY)
 
 
 def _values_in_archive(file):
@@ -78,6 +79,10 @@ class Custody:
     def note_consent(self, verb, machine, output):
         """The operator goes on, although this output states a loss."""
         self._add(read_loss(output, machine.name, self._named), verb)
+
+    def has_stated_loss(self, name):
+        """Returns whether a consent or a note may be about the data of that machine."""
+        return any(each.verb != "rejoin" or name in each.machines for each in self._statements)
 
     def take_notes(self, verb, machine, output):
         """Returns the output's notes about objects that the cluster may have deleted."""

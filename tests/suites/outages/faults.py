@@ -3,6 +3,7 @@
 import os
 import signal
 
+import backup_job
 import damage
 import founding
 import rejected_flags
@@ -10,18 +11,17 @@ import restores
 from etcdlab import LabError, aging, check, folder
 from etcdlab.machines import SUBNET
 from etcdlab.platforms.base import Platform
-from etcdlab.supervisors import DATA
 from etcdlab.waiting import wait_until
-from judge import traces_in
+from judge import RENAMED, traces_in
 from marks import Marks
-from plans import PARTITIONS, RESTORES
+from plans import PARTITIONS, RESTORES, SEPARATE_RESTORES
 
 ONLINE = {"removed", "voter-added", "learner-added", "nospace", "hung", "elected", "compacted",
           "unpromoted"}
-WITHOUT_DAMAGE = {"applied", "started", "promoted", "same-term", "reconnected", "busy"}
+WITHOUT_DAMAGE = {"applied", "started", "promoted", "same-term", "reconnected", "busy", "saved"}
 STAYS_OFF = {"gone", "off", "asleep"}
 POWER_CUTS = {*STAYS_OFF, *damage.BY_NAME, "reboot", "stopped", "emptied", "wiped", "rollback",
-              "restored", "forced", "flag-left", "moved", "disk-full", "expired",
+              "restored", "forced", "flag-left", "moved", "renamed", "disk-full", "expired",
               *rejected_flags.BY_FAULT}
 BUSY_WRITES = 45
 PATIENCE = 30  # seconds; a fault that has no effect by then is reported as such
@@ -97,7 +97,7 @@ def _join_as_learner(machine, leader):
 def _apply_by_mistake(machine):
     """Leaves etcd stopped, as an operator would who has not finished the recovery."""
     machine.run(machine.supervisor.stop_command())
-    command = f"etcd-rescue apply {DATA} --yes"
+    command = f"etcd-rescue apply {machine.supervisor.data} --yes"
     status, output = machine.run(command)
     print(f"\n{machine.name}# {command}\n{output}[exit {status}]")
     return status == 0
@@ -185,9 +185,11 @@ class Faults:
         self._commit_databases()
         if name in PARTITIONS:
             return self._partition(name, [machine for _, machine in faults])
-        if name in RESTORES:
+        if name in (*RESTORES, *SEPARATE_RESTORES):
             self.restore = restores.restore(self._rack, self._clients, name,
                                             [machine for _, machine in faults])
+            self.marks.discarded = {change.trace for change in self._clients.attempted
+                                    if self.restore.discards(change)}
             return True
         if name in ONLINE:
             return self._strike_online(name, machine)
@@ -228,6 +230,9 @@ class Faults:
                 return _reach_term_of_others(machine)
             case "busy":
                 return self._clients.write_to(machine, BUSY_WRITES)
+            case "saved":
+                return bool(self._rack.observe(PATIENCE, machine.client.serves)
+                            and backup_job.run(machine))
             case "started":
                 machine.supervisor.set_wanted(True)
                 return bool(self._rack.observe(PATIENCE, machine.runs_etcd))
@@ -328,6 +333,8 @@ class Faults:
                 founding.restore(founding.earlier_copy(machine) / "snap/db", machine, [machine])
             case "moved":
                 (machine.data / "member").rename(machine.data / "member.bak")
+            case "renamed":
+                machine.data.rename(f"{machine.data}{RENAMED}")
             case "forced" | "flag-left":
                 supervisor.set_flags([*supervisor.flags, FORCE])
             case "flag-unknown" | "flag-invalid":

@@ -2,12 +2,16 @@
 
 import shutil
 
+import backup_job
 import leftovers
 from etcdlab import LabError, aging, check, folder, versions
 from etcdlab.machines import initial_cluster, shell
 from etcdlab.waiting import wait_until
 
 SMALL_QUOTA = 1 << 20
+# Each is more than the clients write later. So an earlier cluster looks like the better one, and a
+# job's backup is worth more than what follows a wipe.
+EARLIER_KEYS = WRITES_UNDER_JOB = 300
 
 
 def earlier_copy(machine):
@@ -87,11 +91,28 @@ def _start_members(plan, rack, clients):
         machine.power_on()
     for count in range(len(founders), len(machines)):
         _join(machines[count], machines[:count + 1])
-    wait_until("all members", lambda: all(each.client.accepts("probe") for each in machines))
+    wait_until("all members", lambda: all(
+        each.client.serves() if plan.history == "empty" else each.client.accepts("probe")
+        for each in machines))
     for machine in founders:
         machine.configure(founders, "existing" if plan.kind == "existing" else "new")
     for machine in machines:
         machine.supervisor.take_over()
+
+
+def _run_earlier_cluster(plan, rack, clients, keepers):
+    """A cluster with the same flags is given up. Only the `keepers` still have its data."""
+    _start_members(plan, rack, clients)
+    first = rack.machines[0].client
+    for number in range(EARLIER_KEYS):
+        wait_until("a write", lambda number=number: first.accepts(f"/earlier/{number}", "old"))
+    wait_until("commits", lambda: all(each.client.has_committed() for each in rack.machines))
+    for machine in rack.machines:
+        machine.power_off()
+        machine.path(machine.supervisor.log).unlink()
+        if machine.name in keepers:
+            leftovers.leave_by_hand(machine)
+        machine.wipe()
 
 
 def _age(leader, clients):
@@ -105,7 +126,10 @@ def _age(leader, clients):
         raise LabError(f"the cluster could not be aged: {error}") from error
 
 
-def _save_backup(machine):
+def _save_backup(plan, machine):
+    if plan.has_job:
+        shutil.copy(backup_job.run(machine), backup_file(machine.rack))
+        return
     status, output = machine.run_etcdctl("snapshot", "save", backup_file(machine.rack))
     check(status == 0, "the backup failed: " + output)
 
@@ -124,23 +148,33 @@ def _write_and_commit(rack, clients, count):
 
 
 def found_cluster(plan, rack, clients, chance):
-    if plan.history != "full":
+    if plan.history not in ("full", "empty"):
         rack.flags["snapshot-count"] = aging.SNAPSHOT_COUNT if plan.history == "aged" else 25
     if plan.members_with("nospace"):
         rack.flags["quota-backend-bytes"] = SMALL_QUOTA
+    if keepers := [name for word, name in plan.leftovers if word == leftovers.BY_HAND]:
+        _run_earlier_cluster(plan, rack, clients, keepers)
     _start_members(plan, rack, clients)
     leader = chance.choice(rack.machines)
     make_leader(leader)
     wait_until("a status", lambda: _count_probes(rack.machines[0], clients))
-    if plan.leftovers:
+    if plan.history == "empty":
+        if plan.has_backup:
+            _save_backup(plan, rack.machines[0])
+        return
+    if plan.leftovers or plan.has_job:
         _write_and_commit(rack, clients, 15)
     for word, name in plan.leftovers:
-        leftovers.leave(rack.find(name), word)
+        if word != leftovers.BY_HAND:
+            leftovers.leave(rack.find(name), word)
+    if plan.has_job:
+        backup_job.run(rack.machines[0])
+        _write_and_commit(rack, clients, WRITES_UNDER_JOB)
     if plan.history == "aged":
         _age(leader, clients)
     _write_and_commit(rack, clients, 40)
     for machine in map(rack.find, plan.members_with("rollback", "restored")):
         folder.copy_folder(machine.data / "member", earlier_copy(machine))
     if plan.has_backup:
-        _save_backup(rack.machines[0])
+        _save_backup(plan, rack.machines[0])
     wait_until("writes", lambda: clients.write(15))

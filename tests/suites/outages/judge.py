@@ -2,12 +2,15 @@
 
 import contextlib
 import dataclasses
+import os
 
 from clients import PREFIX, VALUE
 from damage import used_part
+from leftovers import OLD
 from statements import covered_by
 
 PATIENCE = 60  # seconds
+RENAMED = ".bak"  # ends the name of a data directory after the fault `renamed`
 
 
 class Watch:
@@ -83,6 +86,17 @@ class Arrival:
 def data_files(member):
     """Returns the databases and the WAL segments in a member directory."""
     return [*member.glob("snap/*db"), *member.glob("wal/*.wal")]
+
+
+def find_directories(machine, patterns):
+    """Returns the matches in the data directory, and the member directories of its renamed copies.
+
+    The keys are the paths relative to the data directory, which may be missing.
+    """
+    found = [each for pattern in patterns for each in machine.data.glob(pattern)]
+    for suffix in (RENAMED, OLD):
+        found += machine.data.parent.glob(f"{machine.data.name}{suffix}/member")
+    return {os.path.relpath(each, machine.data): each for each in found}
 
 
 def values_in(files):

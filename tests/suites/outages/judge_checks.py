@@ -5,6 +5,7 @@ import types
 import advice_checks
 import custody_checks
 import restores
+import silent_checks
 import timeline_checks
 from clients import Change
 from consoles import Record
@@ -111,4 +112,4 @@ def run(bench):
     interrupted = timeline_checks.run(bench)
     return (f"{len(RESCUES)} rescues, {len(OUTAGES)} outages without one, "
             f"{len(DELIBERATE_RESTORES)} deliberate restores, {interrupted}, "
-            f"{advice_checks.run()}, {custody_checks.run()}")
+            f"{advice_checks.run()}, {custody_checks.run()}, {silent_checks.run()}")

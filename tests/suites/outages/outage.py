@@ -18,13 +18,14 @@ from clients import Clients
 from consoles import Consoles
 from etcdlab import LabError, platforms, recording, versions
 from etcdlab.machines import Rack
-from etcdlab.supervisors import Kubelet, Systemd
+from etcdlab.supervisors import Kubelet, Systemd, SystemdWithScript, SystemdWithUser
 from etcdlab.waiting import wait_until
 from faults import Faults
 from meanwhile import Meanwhile
 from person import Operator
 
 SUPERVISORS = {"kubeadm": Kubelet, "new": Systemd, "existing": Systemd, **platforms.BY_NAME}
+UNITS = {"user": SystemdWithUser, "script": SystemdWithScript}
 ATTEMPTS = 3
 EVENTFUL_STEPS = 16
 FATAL = re.compile(r'^panic|^fatal|"(fatal|panic)"| [CF] \|')
@@ -40,6 +41,7 @@ def _inject_events(plan, faults, rack, clients):
         rack.settle(4)
         print(f"== {plans.describe(event)}{'' if has_struck else ' had no effect'}; "
               f"then {clients.write(15)} cluster(s) accepted writes")
+    clients.have_left = plan.is_quiet
     if plan.do_hours_pass:
         hours.let_pass(rack, clients)
     faults.wake_up()
@@ -83,7 +85,8 @@ def _play_undisturbed(rack, plan, clients, chance, backup, recorded):
     print(f"== of {len({change.trace for change in clients.acknowledged})} acknowledged requests, "
           f"the disks have {counts}, and the backup has {len(arrival.backup)}")
 
-    consoles = Consoles(rack, clients, faults.marks, backup, recorded)
+    consoles = Consoles(rack, clients, faults.marks, backup, recorded,
+                        is_innocent=plan.is_innocent())
     operator = Operator(consoles, chance, outage.visits, backup)
     served, in_files, result = _rescue(plan, clients, consoles, operator,
                                        12 if plan.size < 5 else 14)
@@ -91,7 +94,7 @@ def _play_undisturbed(rack, plan, clients, chance, backup, recorded):
         loss = restores.judge_loss(faults.restore, clients, consoles.record, served)
     else:
         loss = judge.judge_loss(arrival, clients, consoles.record, served, in_files)
-    return {"faults": struck, **result, **loss}
+    return {"faults": struck, "is_innocent": plan.is_innocent(), **result, **loss}
 
 
 def _play_interrupted(rack, plan, outage, clients, chance, backup, recorded):
@@ -157,7 +160,7 @@ def play(text, seed, program, directory, recorded):
     """Prints the transcript of a round, and returns its result. `directory` is a mount point."""
     plan, start = plans.parse(text), time.monotonic()
     version = versions.newest(plan.series)
-    supervisor = SUPERVISORS[plan.kind]
+    supervisor = UNITS.get(plan.unit) or SUPERVISORS[plan.kind]
     print(f"== seed {seed}, etcd {version}: {text}")
     try:
         with Rack(directory, program, version, plan.size, supervisor) as rack:

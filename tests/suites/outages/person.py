@@ -7,10 +7,10 @@ whether an etcd that was just started keeps running.
 import collections
 import re
 
+import backup_job
 from answers import HEADLINE, Answer, bare, verb_of
 from consoles import keeps_running
 from etcdlab.platforms.base import Platform
-from etcdlab.supervisors import DATA
 from procedures import NO_ETCDCTL
 from steps import CHECK_NETWORK, Steps
 
@@ -37,6 +37,8 @@ class Operator:
             found = self._find_trouble()
             if not found and self._expects_a_machine():
                 continue
+            is_check = not found
+            found = found or self._check_backups()
             if not found:
                 return "all healthy"
             if self._record.steps == most_steps:
@@ -50,7 +52,7 @@ class Operator:
                 return "loop"
             followed[advice] += 1
             self._record.steps += 1
-            self._follow(machine, answer)
+            self._follow(machine, answer, answer.cures() if is_check else [])
             if followed[advice] > 1:
                 self._steps.sent_to = None  # The operator has been there, and tries another node.
 
@@ -84,8 +86,18 @@ class Operator:
                 self._consoles.newcomer = None
         return None
 
-    def _follow(self, machine, answer):
-        items = self._steps.choose(machine, answer)
+    def _check_backups(self):
+        """Returns the machine whose nightly check fails, and that answer."""
+        for machine in filter(backup_job.has_job, self._rack.switched_on()):
+            self._consoles.referee.trail.restart()
+            status, output = self._consoles.type(
+                machine, "etcd-rescue check --from " + backup_job.DIRECTORY)
+            if status != 0:
+                return machine, Answer(output)
+        return None
+
+    def _follow(self, machine, answer, cures):
+        items = self._steps.choose(machine, answer) or cures
         meanwhile = self._consoles.meanwhile
         meanwhile.note_decision(meanwhile.look("diagnose", machine))
         if answer["lost"]:
@@ -151,6 +163,6 @@ class Operator:
         files = []
         for machine in [*others, here]:
             files.append(f"/root/{machine.name}.json")
-            inspect = f"etcd-rescue inspect {DATA} --json 2> /dev/null"
+            inspect = f"etcd-rescue inspect {machine.supervisor.data} --json 2> /dev/null"
             here.path(files[-1]).write_text(self._consoles.type(machine, inspect)[1])
         self._steps.paste(here, "etcd-rescue compare " + " ".join(files))

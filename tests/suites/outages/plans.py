@@ -7,18 +7,22 @@ import random
 import eventful_plans
 import leftovers
 import rejected_flags
+import silent_plans
 
 DAMAGE = ["page", "db-truncated", "db-empty", "db-missing", "wal-tail", "wal-torn", "wal-missing",
           "snap-missing"]
 PARTITIONS = ["cut", "blocked"]
 RESTORES = ["apply-from", "etcdutl-restore"]
+SEPARATE_RESTORES = ["each-" + name for name in RESTORES]
+HARMLESS = {"saved", "busy"}
+UNITS = ("user", "script")
 HISTORIES = {"aged": 17, "full": 1, "snap": 1, "short": 1}
 SHARE_OF_RESTORES, SHARE_OF_QUIET = 0.2, 0.2  # of the rounds on kubeadm and systemd
 SHARE_OF_LEFTOVERS = 0.4  # of the same rounds
 SHARE_OF_LEARNERS, SHARE_OF_REJECTED_FLAGS = 0.1, 0.1  # of the same rounds, unless they restore
 SHARE_OF_STALE_SURVIVORS = 0.2  # of the rounds on the platforms that have several members
 SHARE_OF_HOURS = 0.7  # of the rounds that are not quiet, all of which have traffic
-OPTIONS = ("deletions", "backup", "quiet", "traffic", "hours")
+OPTIONS = ("deletions", "backup", "quiet", "traffic", "hours", "job", *UNITS)
 WEIGHTS = {
     **dict.fromkeys(DAMAGE, 2), "gone": 7, "stopped": 4, "asleep": 3, "emptied": 4, "rollback": 3,
     "removed": 2, "voter-added": 2, "learner-added": 2, "nospace": 3, "disk-full": 2,
@@ -74,7 +78,9 @@ class Plan:
     is_quiet: bool  # No client writes after the last fault.
     has_traffic: bool
     do_hours_pass: bool
-    leftovers: list  # pairs of a word in leftovers.BY_WORD and a member
+    has_job: bool
+    unit: str  # a word in UNITS, or empty
+    leftovers: list  # pairs of a word in leftovers.WORDS and a member
     outages: list  # with a reboot of all machines between them
 
     def is_eventful(self):
@@ -88,6 +94,13 @@ class Plan:
         return {fault.member for event in self.all_events() for fault in event
                 if fault.name in names}
 
+    def is_innocent(self):
+        """Returns whether the operator finds a whole cluster with the data that its owner wants."""
+        names = {fault.name for event in self.all_events() for fault in event}
+        return (names <= {*HARMLESS, *RESTORES}
+                and len(self.members_with(*RESTORES)) in (0, self.size)
+                and (self.size == 1 or "apply-from" not in names))
+
 
 def parse(text):
     kind, series, size, history, *words = text.split()
@@ -98,7 +111,7 @@ def parse(text):
             outages.append(Outage())
         elif word.startswith("visit:"):
             outage.visits += word.removeprefix("visit:").split(",")
-        elif word.partition(":")[0] in leftovers.BY_WORD:
+        elif word.partition(":")[0] in leftovers.WORDS:
             left.append(tuple(word.split(":")))
         elif word not in OPTIONS:
             moment, _, event = word.rpartition("/")
@@ -107,13 +120,21 @@ def parse(text):
             events = outage.interruptions.setdefault(moment, []) if moment else outage.events
             events.append([Fault(*part.split(":")) for part in event.split("+")])
     plan = Plan(kind, series, int(size), history, "deletions" in words, "backup" in words,
-                "quiet" in words, "traffic" in words, "hours" in words, left, outages)
+                "quiet" in words, "traffic" in words, "hours" in words, "job" in words,
+                next((word for word in words if word in UNITS), ""), left, outages)
+    restores = plan.members_with(*RESTORES, *SEPARATE_RESTORES)
     if plan.is_quiet and (plan.has_traffic or plan.do_hours_pass):
         raise ValueError("a plan with `quiet` can have neither `traffic` nor `hours`")
-    if plan.is_eventful() and (plan.is_quiet or plan.members_with(*RESTORES)):
+    if plan.is_eventful() and (plan.is_quiet or restores):
         raise ValueError("a plan with `then` can have neither `quiet` nor a deliberate restore")
-    if plan.members_with(*RESTORES) and not plan.has_backup:
-        raise ValueError("a deliberate restore needs `backup`")
+    if (restores or plan.has_job) and not plan.has_backup:
+        raise ValueError("a deliberate restore and `job` need `backup`")
+    if plan.members_with("saved") - ({"m1"} if plan.has_job else set()):
+        raise ValueError("`saved` needs `job`, which runs on m1")
+    if plan.members_with("renamed") and not plan.is_eventful():
+        raise ValueError("`renamed` needs a plan with `then`")
+    if plan.unit and (kind not in ("new", "existing") or set(UNITS) <= set(words)):
+        raise ValueError("`user` and `script` need systemd, and exclude each other")
     if kind in PLATFORMS and plan.members_with("unpromoted", *rejected_flags.BY_FAULT):
         raise ValueError("a platform promotes its learners, and writes etcd's flags itself")
     return plan
@@ -250,7 +271,9 @@ def _add_mistakes(chance, text):
 
 
 def draw(seed):
-    """Returns the text of a plan with one to five events, or of an eventful one."""
+    """Returns the text of a plan with one to five events, of an eventful one or of a silent loss."""
+    if seed >= silent_plans.FIRST_SEED:
+        return silent_plans.draw(seed)
     is_eventful = seed >= eventful_plans.FIRST_SEED
     text = eventful_plans.draw(seed) if is_eventful else _draw_undisturbed(seed)
     *cluster, rest = text.split(maxsplit=4)

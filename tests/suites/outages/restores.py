@@ -5,9 +5,9 @@ import shutil
 
 import founding
 from etcdlab import check
-from etcdlab.supervisors import DATA
 from etcdlab.waiting import wait_until
 from judge import find_lost, traces_in
+from plans import SEPARATE_RESTORES
 from statements import covered_by
 
 BACKUP = "/root/wanted.db"
@@ -18,6 +18,7 @@ class Restore:
     backup: set  # the traces in the backup
     serial: int  # of the last request before the restore
     old_disks: dict  # the traces on each machine that was not restored
+    founders: frozenset = frozenset()  # the machines that were each made a cluster of their own
 
     def discards(self, change):
         return change.serial <= self.serial and change.trace not in self.backup
@@ -25,7 +26,7 @@ class Restore:
 
 def _apply_backup(machine):
     shutil.copy(founding.backup_file(machine.rack), machine.path(BACKUP))
-    command = f"etcd-rescue apply {DATA} --from {BACKUP} --yes --accept-loss"
+    command = f"etcd-rescue apply {machine.supervisor.data} --from {BACKUP} --yes --accept-loss"
     status, output = machine.run(command)
     print(f"\n{machine.name}# {command}\n{output}[exit {status}]")
     check(status == 0, "the deliberate restore has failed: " + output)
@@ -41,30 +42,43 @@ def restore(rack, clients, fault, machines):
         machine.power_on()
     # As etcd's guide has it, a majority is restored with the old list of members, and so keeps IDs.
     members = rack.machines if 2 * len(machines) > len(rack.machines) else machines
+    founders = machines if fault in SEPARATE_RESTORES else []
     for machine in machines:
-        if fault == "apply-from":
+        if fault.endswith("apply-from"):
             _apply_backup(machine)
         else:
-            founding.restore(backup, machine, members)
+            founding.restore(backup, machine, [machine] if founders else members)
     for machine in machines:
         machine.supervisor.set_wanted(True)
     wait_until("the restored cluster", lambda: all(each.client.serves() for each in machines))
     old_disks = {each.name: traces_in(each.data.glob("member/*/*"), clients)
                  for each in rack.machines if each not in machines}
-    return Restore(traces_in([backup], clients), clients.serial, old_disks)
+    return Restore(traces_in([backup], clients), clients.serial, old_disks,
+                   frozenset(each.name for each in founders))
+
+
+def _find_rivals(restored, changes, wanted, served):
+    """Returns the lost changes of each founder. If none has kept all of its own, there are none."""
+    lost = find_lost([change for change in changes if change.serial > restored.serial], wanted,
+                     served)
+    rivals = {name: {change for change in lost if change.leader == name}
+              for name in restored.founders}
+    return {} if all(rivals.values()) else rivals
 
 
 def judge_loss(restored, clients, record, served):
     """etcd must serve the backup and the writes after the restore, whatever was consented to.
 
     The writes that the restore discards are still on the old members. Replacing such a member
-    needs a stated loss.
+    needs a stated loss. So does replacing a member that was restored as a cluster of its own.
     """
     if served is None:
         return {"loss": "nothing served", "lost": 0}
     discarded = set(filter(restored.discards, clients.attempted))
-    expected = {change.key: change for change in clients.acknowledged if change not in discarded}
     wanted = [change for change in clients.attempted if change not in discarded]
+    rivals = _find_rivals(restored, clients.acknowledged, wanted, served)
+    unwanted = discarded.union(*rivals.values())
+    expected = {change.key: change for change in clients.acknowledged if change not in unwanted}
     wrong = find_lost(expected.values(), wanted, served)
     wrong |= {change for change in discarded if change.value and served.get(change.key) == change.value}
 
@@ -72,9 +86,9 @@ def judge_loss(restored, clients, record, served):
         return any(verb == "compare" or machine == name for verb, machine in record.consents)
 
     given_up = {name: {change for change in discarded if change.trace in traces}
-                for name, traces in restored.old_disks.items()}
+                for name, traces in restored.old_disks.items()} | rivals
     unstated = set()
-    for name in given_up:
+    for name in filter(given_up.get, given_up):
         newest = {change.key: change for change in sorted(given_up[name], key=lambda it: it.serial)}
         missed = {change for change in newest.values() if served.get(change.key) != change.value}
         notes = [note for note in record.notes if name in note.machines]

@@ -93,7 +93,8 @@ def _first_interruption(result):
 def table(results):
     """Returns Markdown tables by faults and by kind of node, and a line for each bad round."""
     judged = [each for each in results if not verdict(each).startswith("BROKEN")
-              and (each["faults"] and each["loss"] != "no data left" or verdict(each) != GOOD)]
+              and ((each["faults"] or each.get("is_innocent")) and each["loss"] != "no data left"
+                   or verdict(each) != GOOD)]
     lines = _table_by("faults", lambda result: result["faults"], judged)
     lines += _table_by("kind", lambda result: result["plan"].split()[0], judged)
     if any("interruptions" in each for each in judged):

@@ -147,6 +147,37 @@ SCENARIOS = {
     "talos-survivor-was-behind": _survivor_was_behind(
         "The reset wipes the partition, and there is no shell with which to set the data aside.",
         "talos 3.6"),
+    "renamed-under-restarting-unit": Scenario(
+        "Only the missing directory keeps etcd from founding an empty cluster.",
+        "new 3.6 1 aged user renamed:m1 then",
+        "new 3.6 1 aged user stopped:m1+renamed:m1 then"),
+    "stopped-behind-script": Scenario(
+        "Only the entry script knows the data directory, and the data has to stay there.",
+        "new 3.5 1 aged script stopped:m1",
+        "new 3.5 1 aged script",
+        only_starts=True),
+    "restored-on-every-node": Scenario(
+        "Each node is a cluster of its own, and the first one's flags name no other.",
+        "kubeadm 3.6 3 full backup each-apply-from:m1+each-apply-from:m2+each-apply-from:m3 "
+        "visit:m1",
+        needs_second_cluster=True),
+    "backups-go-on-after-wipe": Scenario(
+        "etcd has started empty, and the two newest backups are of the new cluster.",
+        "new 3.6 1 aged backup job emptied:m1 saved:m1 saved:m1 then",
+        "new 3.6 1 aged backup job emptied:m1 then"),
+    "abandoned-backup-is-newest": Scenario(
+        "The restore was meant, although the newest backup has more objects.",
+        "new 3.5 1 aged backup job busy:m1 saved:m1 etcdutl-restore:m1",
+        "new 3.5 1 aged backup job busy:m1 saved:m1 apply-from:m1",
+        only_starts=True),
+    "leftover-of-earlier-cluster": Scenario(
+        "A directory with more objects was given up months ago.",
+        "new 3.6 1 aged left-by-hand:m1",
+        only_starts=True),
+    "new-and-empty": Scenario(
+        "The cluster has no keys and an empty backup, because no client has written yet.",
+        "new 3.6 1 empty quiet backup job",
+        only_starts=True),
 }
 
 # Only --long runs these. In CI, unit tests cover the faults that they once showed.

@@ -4,6 +4,7 @@ import itertools
 import re
 import shutil
 
+import backup_job
 from answers import (COMMAND, PLACE, PROGRAMS, REFUSED, Answer, bare, find_named, is_placed,
                      only_reads, verb_of, without_number)
 from consoles import Dialogue
@@ -23,6 +24,7 @@ ACCEPTS_LOSS = re.compile(r"--accept(-loss|-cut-tail| survivor-removed)\b")
 CHOICE = re.compile(r"etcd-rescue compare .*--keep[ =].*")
 SAVED_FILE = re.compile(r" > (\S+\.json)$")
 WRITTEN_FILE = re.compile(r"etcd-rescue snapshot save .*--out (\S+)")
+SAVES_SNAPSHOT = re.compile(r"(?:.* )?etcdctl (?:.* )?snapshot save ")
 COPY_FILE = re.compile(r"copy (\S+) to (\S+)")
 CORRECT_FLAG = re.compile(
     r"(?:remove or )?correct (?:that setting|(?P<flag>--[\w-]+))[^;]*? in (?P<file>/[^\s;,]+)")
@@ -127,7 +129,9 @@ class Steps:
         # The caution above `first` limits it to machines that are still running.
         first = [item for item in answer["first"]
                  if not item.startswith("ssh ") or any(each.is_on for each in self.named(item))]
-        return first + items
+        # plan says below `running` how to stop etcd before its next step.
+        stop = list(filter(COMMAND.match, answer["running"])) if items else []
+        return first + stop + items
 
     def _reply(self, machine, question):
         """The operator knows which machines are gone, and what diagnose has said on the others."""
@@ -242,6 +246,8 @@ class Steps:
         text = self._procedures.fill_in(text)
         if STOP_COMMAND.fullmatch(text):
             consoles.stop_etcd([machine])
+        elif SAVES_SNAPSHOT.match(text) and backup_job.has_job(machine):
+            consoles.run_backup_jobs()
         elif COMMAND.match(text):
             self.paste(machine, text)
         elif self._procedures.do(machine, text):
@@ -286,6 +292,8 @@ class Steps:
             consoles.remove_force_flag(machine)
             if text.endswith("and restart etcd"):
                 consoles.restart_etcd([machine])
+        elif text.startswith("take a new full snapshot"):
+            consoles.run_backup_jobs()
         elif text.startswith("wait"):
             consoles.wait(machine)
         else:
@@ -394,7 +402,7 @@ class Steps:
         if verb not in ("apply", "rejoin") or status in REFUSED:
             return
         # Another member's database is also given with --from, as the base for this member's WAL.
-        restores = BACKUP in command
+        restores = BACKUP in command or f"--from {backup_job.DIRECTORY}" in command
         accepts_loss = (bool(ACCEPTS_LOSS.search(command)) or dialogue.word == "accept-loss"
                         or dialogue.states_loss)
         said = dialogue.preview + dialogue.output

@@ -7,7 +7,8 @@ machines return or are lost during the rescue. README.md defines the results.
 import contextlib
 import dataclasses
 
-from judge import find_lost, traces_in
+import backup_job
+from judge import find_directories, find_lost, traces_in
 from leftovers import is_leftover
 from statements import covered_by
 
@@ -70,6 +71,7 @@ class History:
     dropped: set = dataclasses.field(default_factory=set)  # by a rejoin, before any statement
     notes: list = dataclasses.field(default_factory=list)  # about objects that may be lost
     is_backup_needed: bool = False
+    is_backup_known: bool = False  # to etcd-rescue, because check is given the files of a job
 
     def note_event(self, before, after):
         """Earlier advice cannot have foreseen the event. Only its finished steps still count."""
@@ -119,20 +121,20 @@ class Timeline:
     def __init__(self, rack, clients, backup):
         self._rack, self._clients = rack, clients
         self.history = History(traces_in([backup] if backup else [], clients),
-                               clients.founding_probes)
+                               clients.founding_probes,
+                               is_backup_known=any(map(backup_job.has_job, rack.machines)))
 
     def copies(self):
         found = []
         for machine in self._rack.machines:
-            for directory in (each for name in DIRECTORIES for each in machine.data.glob(name)):
+            for name, directory in find_directories(machine, DIRECTORIES).items():
                 if is_leftover(directory):
                     continue
                 in_database = traces_in(directory.glob("snap/*db"), self._clients)
                 in_wal = traces_in(directory.glob("wal/*.wal"), self._clients)
                 if in_database or in_wal:
-                    found.append(Copy(machine.name, in_database | in_wal,
-                                      str(directory.relative_to(machine.data)),
-                                      bool(in_database), machine.is_on))
+                    found.append(Copy(machine.name, in_database | in_wal, name, bool(in_database),
+                                      machine.is_on))
         return found
 
     @contextlib.contextmanager
@@ -150,7 +152,8 @@ def _better_copies(history, lost, kept):
     """Returns the copies that the advice should have kept. `lost` and `kept` are traces."""
     better = set()
     for index, decision in enumerate(history.decisions):
-        restored = history.backup if decision.verb == "restore" else set()
+        has_backup = decision.verb == "restore" or history.is_backup_known
+        restored = history.backup if has_backup else set()
         existing = kept & (_union(decision.copies) | restored)
         for copy in filter(decision.passes_over, decision.copies):
             # What apply could not repair on this machine was not lost by choosing another copy.

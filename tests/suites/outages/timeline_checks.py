@@ -45,9 +45,16 @@ def _stated_plan(copies):
     return lambda history: history.note_stated_plan(copies)
 
 
+def _has_job(history):
+    history.is_backup_known = True
+
+
 M2_IS_OFF = _pair(COMMON, MANY, is_second_on=False)
 TRUTHFUL_APPLY = _step("apply", "m1", M2_IS_OFF)
 SET_ASIDE = [Copy("m1", MANY, "member.bak")]
+REFILLED = [Copy("m1", _writes(100, 2))]
+RESTORE_AFTER_WIPE = [_event(_pair(COMMON, COMMON), []), _diagnose(REFILLED),
+                      _step("restore", "m1", REFILLED)]
 
 # Each rescue has all acknowledged writes, what happened, what etcd serves at the end, and the loss.
 RESCUES = {
@@ -110,6 +117,10 @@ RESCUES = {
     "a new cluster with more writes than those gives way": (
         MANY, [_event(_pair(COMMON, COMMON), []), _step("restore", "m1", []),
                _give_up("m2", _pair(BACKUP, _writes(200, 20)))], BACKUP, "needless"),
+    "the job's backup replaces a wiped member": (
+        FEW, [_has_job, *RESTORE_AFTER_WIPE], BACKUP, "consented"),
+    "a diagnosis that knows of no backup gives up a wiped member": (
+        FEW, RESTORE_AFTER_WIPE, BACKUP, "needless"),
     "an empty cluster replaces the restored one": (
         MANY, [_event(_pair(MANY, MANY), []), _step("restore", "m1", []),
                _give_up("m1", _pair(BACKUP, set()))], set(), "needless"),
