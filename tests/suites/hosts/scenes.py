@@ -26,6 +26,14 @@ def healthy(operator, reads_log=True):
     check(operator.has_read("not available") != reads_log, "diagnose is wrong about etcd's log")
 
 
+def no_false_alarm(operator):
+    """Unlike in `healthy`, the first answer counts."""
+    cluster = operator.cluster
+    cluster.check_serves(cluster.members)
+    status, _ = operator.type(cluster.first.machine, "etcd-rescue diagnose")
+    check(status == 0, f"all members serve, but diagnose exits with {status}")
+
+
 def one_corrupt(operator):
     """The last member's database is corrupt, and its supervisor keeps starting it."""
     cluster = operator.cluster
@@ -88,6 +96,21 @@ def reboot(operator):
     cluster.first.machine.power_off()
     cluster.first.machine.boot()
     cluster.check_serves(cluster.on_running_machines())
+
+
+def reboot_without_restart_policy(operator):
+    """The containers stay stopped with intact data, and only need to be started."""
+    cluster = operator.cluster
+    machine = cluster.first.machine
+    machine.power_off()
+    machine.boot()
+    check(not machine.must("docker ps --quiet"), "a container has started by itself")
+    _, answer = operator.type(machine, "etcd-rescue diagnose")
+    check("No rescue is needed" in answer.text("plan"), "the intact data was not found: " + answer.gist())
+    operator.repair(machine)
+    for words in ("mv ", "cp ", "etcd-rescue apply", "etcd-rescue rejoin"):
+        check(not operator.has_read(words), f"the data is intact, but a step has {words!r}")
+    cluster.check_serves(cluster.members)
 
 
 def back_to_three(operator):

@@ -57,13 +57,14 @@ def _install_release(machine, series):
         machine.install(versions.program(versions.newest(series), program), "/usr/local/bin/" + program)
 
 
-def _image():
-    """Returns etcd with its libraries as a tar file. Like etcd's own image, it has no shell."""
+def _image(*more):
+    """Returns etcd and `more` programs with their libraries as a tar file. etcd's own image has no shell."""
     archive, libraries = io.BytesIO(), set()
     with tarfile.open(fileobj=archive, mode="w", dereference=True) as files:
-        for name in ("etcd", "etcdctl"):
-            program = versions.program(versions.newest("3.5"), name)
-            files.add(program, "usr/local/bin/" + name)
+        programs = {"usr/local/bin/" + name: versions.program(versions.newest("3.5"), name)
+                    for name in ("etcd", "etcdctl")}
+        for path, program in (programs | dict(zip(more, more))).items():
+            files.add(program, path)
             needed = subprocess.run(["ldd", program], capture_output=True, text=True, check=False).stdout
             libraries.update(re.findall(r"(?<!\S)/\S+", needed))
         for library in sorted(libraries):
@@ -166,6 +167,35 @@ def compose(site):
     return Cluster([_in_container(name, machine, f"/var/lib/docker/volumes/app_{name}/_data", f"app-{name}-1",
                                   destroy=f"docker rm -f app-{name}-1 && docker volume rm app_{name}")
                     for name in hosts])
+
+
+def entry_script(site, on_volume):
+    """Three services without a restart policy, whose image starts etcd from a script, as Patroni's does.
+
+    No command has --data-dir. The data is in the container's own layer, unless the script adds that flag.
+    """
+    machine, = _container_hosts(site, 1, "docker")
+    machine.must("docker import - with-shell", _image("/bin/sh"))
+    machine.write("/root/image/entrypoint.sh", 'exec "$@"' + (" --data-dir=/data/db\n" if on_volume else "\n"))
+    machine.write("/root/image/Dockerfile", "\n".join([
+        "FROM with-shell", "ENV PATH=/usr/local/bin", "WORKDIR /home/app", "COPY entrypoint.sh /",
+        'ENTRYPOINT ["/bin/sh", "/entrypoint.sh"]', ""]))
+    machine.must("docker build -t scripted image")
+    hosts, services = {name: name for name in ("etcd1", "etcd2", "etcd3")}, {}
+    for name in hosts:
+        settings = _settings(name, hosts)
+        flags = " ".join(f"--{flag} {settings.pop(flag)}" for flag in ("name", "initial-advertise-peer-urls"))
+        services[name] = {"image": "scripted", "container_name": "demo-" + name, "hostname": name,
+                          "command": "etcd " + flags, "environment": _as_variables(settings),
+                          "volumes": [name + ":/data"] if on_volume else []}
+    _compose_up(machine, services, hosts if on_volume else ())
+
+    def member(name):
+        layer = machine.must("docker inspect -f '{{.GraphDriver.Data.UpperDir}}' demo-" + name).strip()
+        data = f"/var/lib/docker/volumes/app_{name}/_data/db" if on_volume else f"{layer}/home/app/{name}.etcd"
+        return _in_container(name, machine, data, "demo-" + name,
+                             destroy=f"docker rm -f demo-{name} && docker volume rm -f app_{name}")
+    return Cluster([member(name) for name in hosts])
 
 
 def milvus(site):
