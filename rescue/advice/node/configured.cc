@@ -350,10 +350,15 @@ void TakeUnread(const Configured& configured, Layout& layout) {
   for (const DataDirectory& entry : configured.entries) {
     const Layout& other = entry.layout;
     const bool is_unread = !other.faults.empty() || (!other.etcd && !other.unread.empty());
-    if (entry.evidence != Evidence::kUsualPlace || !is_unread || !layout.manifest.empty()) continue;
+    const bool is_guess = other.is_guessed && !other.host.container.is_known();
+    if (!layout.manifest.empty()) continue;
+    if (!is_guess && (entry.evidence != Evidence::kUsualPlace || !is_unread)) continue;
     layout.host = other.host;
     layout.manifest = other.manifest;
     layout.unread = other.unread;
+    if (is_guess && other.unread.empty()) {
+      layout.unread.emplace_back("a script starts etcd, so its data directory is not confirmed");
+    }
     return;
   }
 }

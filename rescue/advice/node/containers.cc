@@ -1,5 +1,6 @@
 // Reads the etcds among the containers of Docker and Podman (ReadContainers in etcd_start.h).
 #include "rescue/advice/node/accounts.h"
+#include "rescue/advice/node/data_scan.h"
 #include "rescue/advice/node/docker.h"
 #include "rescue/advice/node/etcd_start.h"
 #include "rescue/advice/node/settings_files.h"
@@ -187,6 +188,33 @@ class Containers {
     return found;
   }
 
+  // Returns the only data directory in the container's volumes and its own layer, or the only one
+  // that is named after its member. It is a path in the container, and empty if there is none.
+  std::string FindOwnDirectory(const Manifest& etcd, const std::string& layer) const {
+    constexpr std::size_t kMaxDirectories = 2000;
+    std::set<std::string> found;
+    for (const Mount& mount : etcd.mounts) {
+      const auto top = files_.Find(&mount == etcd.mounts.data() ? layer : mount.host_path);
+      if (!top || top->empty() || !mount.unmounted.empty()) continue;
+      const Below volume(files_.view(), *top);
+      const NodeFiles inside(volume, KindOf("container"));
+      for (const std::string& path : ScanForData(inside, "", {kMaxDirectories}).found) {
+        const std::string directory = NormalPath(JoinPath(mount.container_path, path));
+        if (JudgeUnconfigured(directory).role != Role::kSetAside) found.insert(directory);
+      }
+    }
+    // Several containers may share a volume, in which each directory is named after its member.
+    const auto has_name = [&](const std::string& path) {
+      return !etcd.name.empty() && compat::Contains(SplitAt(path, '/'), etcd.name);
+    };
+    const bool is_named = std::ranges::any_of(found, has_name);
+    std::erase_if(found, [&](const std::string& path) {
+      if (etcd.name.empty() || LastName(path) == UsualDirectory(etcd)) return false;
+      return !has_name(path) && (is_named || path.ends_with(".etcd"));
+    });
+    return found.size() == 1 ? *found.begin() : "";
+  }
+
   // With --rm, a container's own layer and its anonymous volumes are deleted when it exits.
   static void NoteRemoval(Said& said) {
     constexpr std::size_t kAnonymousNameLength = 64;
@@ -256,6 +284,10 @@ class Containers {
                              mount.value("unmounted", "")});
     }
     FollowConfigFile(files_, said);
+    if (etcd.data_dir.empty() && etcd.is_behind_script) {
+      etcd.data_dir = FindOwnDirectory(etcd, files_.Find(stopped) ? stopped : root);
+      said.is_guessed = etcd.data_dir.empty();
+    }
     if (etcd.data_dir.empty()) etcd.data_dir = UsualDirectory(etcd);
     FollowMounts(said);
     said.host.in_layer = FindLayerDirectories(said, root);

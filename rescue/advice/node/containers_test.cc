@@ -26,6 +26,49 @@ Said ReadOnlyContainer(const testing::Volume& volume) {
   return found.front();
 }
 
+// Adds a container that mounts the volume v on its working directory.
+void AddScriptedEtcd(const testing::Volume& volume, std::string_view arguments) {
+  volume.Add("var/lib/docker/containers/0a/config.v2.json",
+             fmt::format(R"({{"Name":"/store","Path":"/bin/sh","Args":[{}],
+                 "Config":{{"Env":[],"WorkingDir":"/home"}},
+                 "MountPoints":{{"/home":{{"Destination":"/home","Name":"v"}}}}}})",
+                         arguments));
+}
+
+TEST_CASE("AShellsArgumentIsAScriptsTextOnlyAfterDashC") {
+  const std::vector<std::string> commands[] = {
+      {"/bin/sh", "/entrypoint.sh", "etcd", "--name", "m1"},
+      {"bash", "-eu", "-o", "pipefail", "/entrypoint.sh", "etcd", "--name", "m1"},
+      {"bash", "-euo", "pipefail", "-c", "exec etcd --name m1"},
+      {"sh", "-ec", R"(exec "$@")", "sh", "etcd", "--name", "m1"},
+      {"sh", "-c", R"(exec "$0" "$@")", "etcd", "--name", "m1"}};
+  for (const std::vector<std::string>& command : commands) {
+    INFO(fmt::format("{}", fmt::join(command, " ")));
+    const Manifest etcd = ManifestOf(command, {});
+    CHECK((etcd.name == "m1" && etcd.is_behind_script));
+  }
+  CHECK(ManifestOf({"sh", "/entrypoint.sh", "etcd --name m1"}, {}).name.empty());
+  CHECK_FALSE(ManifestOf({"env", "A=b", "etcd", "--name", "m1"}, {}).is_behind_script);
+}
+
+TEST_CASE("BehindAScriptIntactDataCountsMoreThanTheDefault") {
+  const std::string volume_path = "var/lib/docker/volumes/v/_data/";
+  const auto read_with = [&](std::initializer_list<const char*> directories) {
+    const testing::Volume volume;
+    AddScriptedEtcd(volume, R"("/entrypoint.sh","etcd","--name","m1")");
+    for (const char* const directory : directories) volume.AddMember(volume_path + directory);
+    const Said said = ReadOnlyContainer(volume);
+    return LastName(said.data_directory) + (said.is_guessed ? "?" : "");
+  };
+  CHECK(read_with({}) == "m1.etcd?");
+  CHECK(read_with({"m1.etcd"}) == "m1.etcd");
+  CHECK(read_with({"pg/store", "store.bak"}) == "store");
+  CHECK(read_with({"data/m1", "data/m2"}) == "m1");
+  CHECK(read_with({"m2.etcd"}) == "m1.etcd?");
+  CHECK(read_with({"one", "two"}) == "m1.etcd?");
+  CHECK(read_with({"m1.etcd", "store"}) == "m1.etcd?");
+}
+
 TEST_CASE("DockersRootMayBeMoved") {
   const auto unit = [](std::string_view flags) {
     return std::pair("etc/systemd/system/docker.service",

@@ -103,6 +103,7 @@ void ReadService(const NodeFiles& files, std::string_view service, Said& said) {
   }
   LocateDockerVolumes(files, manifest.mounts);
   const bool says_nothing = manifest.data_dir.empty() && manifest.config_file.empty();
+  said.is_guessed = says_nothing && manifest.is_behind_script;
   if (says_nothing && !TakeWorkingDirectory(files, unit->path, manifest)) {
     for (const std::string& note : manifest.notes) {
       said.warnings.push_back(fmt::format("{}: {}", unit->path, note));
@@ -305,6 +306,7 @@ Said ReadEtcd(const NodeFiles& files, const Node& host) {
   if (has_read_config && etcd.data_dir.empty()) {
     TakeWorkingDirectory(files, files.Shown(said.path), etcd);
   }
+  if (etcd.data_dir.empty() && etcd.is_behind_script && !is_distribution) said.is_guessed = true;
   if (is_distribution) FollowDistribution(files, told, said);
   // Its configuration lies in the data directory, and may still name a former place; k0s' does not.
   if (!is_distribution || kind.form == ManifestForm::kK0s) FollowMounts(said);

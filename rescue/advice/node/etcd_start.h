@@ -17,6 +17,7 @@ struct Said {
   bool is_started_first = false;  // a container's own files that are there only while it runs
   // As in Layout.
   std::vector<ConfigurationFault> faults;
+  bool is_guessed = false;
   std::string covered_by;
   std::string without_etcd;
   std::vector<std::string> member_hosts;

@@ -245,6 +245,8 @@ class Splitter {
   std::vector<std::vector<std::string>> commands_{1};
 };
 
+using CommandLine = std::vector<std::string>;
+
 bool IsShell(std::string_view program) {
   const std::string name = LastName(program);
   return name == "sh" || name == "bash" || name == "ash" || name == "dash";
@@ -256,19 +258,46 @@ bool IsCommandPrefix(const std::string& word) {
   return LastName(word) == "env" || (end != std::string::npos && end > 0 && word[end] == '=');
 }
 
+// Returns the shell's first argument that is no option, and whether -c makes that a script's text.
+std::pair<CommandLine::const_iterator, bool> FindScript(CommandLine::const_iterator shell,
+                                                        CommandLine::const_iterator end) {
+  bool is_text = false;
+  auto word = shell + 1;
+  for (; word != end && (word->starts_with('-') || word->starts_with('+')); ++word) {
+    if (word->starts_with("--")) continue;
+    is_text = is_text || word->contains('c');
+    // As in -euo pipefail.
+    if (word->find_first_of("oO") != std::string::npos && word + 1 != end) ++word;
+  }
+  return {word, is_text};
+}
+
 // A script may start itself: `shells` is how many more are looked into.
-Start LookInShells(const std::vector<std::string>& command, const Variables& variables,
-                   int& shells) {
+Start LookInShells(const CommandLine& command, const Variables& variables, int& shells) {
   const auto shell = std::ranges::find_if(command, IsShell);
-  for (auto script = shell; script != command.end(); ++script) {
-    if (script == shell || script->starts_with('-') || --shells < 0) continue;
-    Splitter splitter(*script, variables);
-    for (const auto& inner : splitter.Split()) {
-      Start start = LookInShells(inner, splitter.variables(), shells);
-      if (!ArgumentsOfEtcd(start.command)) continue;
-      start.command.insert(start.command.begin(), command.begin(), shell);
-      return start;
+  if (shell == command.end() || --shells < 0) return {command, variables};
+  const auto [script, is_text] = FindScript(shell, command.end());
+  if (script == command.end()) return {command, variables};
+  std::vector<CommandLine> commands = {CommandLine(script, command.end())};
+  Variables known = variables;
+  if (is_text) {
+    // The words after the text are its $0 and its arguments.
+    if (command.end() - script > 1) {
+      known["0"] = script[1];
+      CommandLine arguments;
+      std::transform(script + 2, command.end(), std::back_inserter(arguments), ShellWord);
+      known["@"] = fmt::to_string(fmt::join(arguments, " "));
     }
+    Splitter splitter(*script, known);
+    commands = splitter.Split();
+    known = splitter.variables();
+  }
+  for (const CommandLine& inner : commands) {
+    Start start = LookInShells(inner, known, shells);
+    if (!ArgumentsOfEtcd(start.command)) continue;
+    start.command.insert(start.command.begin(), command.begin(), shell);
+    start.is_in_script = true;
+    return start;
   }
   return {command, variables};
 }
@@ -290,7 +319,14 @@ std::size_t FindRunner(const std::vector<std::string>& command) {
 
 Start WithoutShell(const std::vector<std::string>& command, const Variables& variables) {
   int shells = 16;
-  return LookInShells(command, variables, shells);
+  Start start = LookInShells(command, variables, shells);
+  const auto arguments = ArgumentsOfEtcd(start.command);
+  if (arguments && FindRunner(start.command) == start.command.size()) {
+    const auto before =
+        std::span(start.command).first(start.command.size() - arguments->size() - 1);
+    start.is_in_script = start.is_in_script || !std::ranges::all_of(before, IsCommandPrefix);
+  }
+  return start;
 }
 
 std::optional<std::vector<std::string>> ArgumentsOfEtcd(const std::vector<std::string>& command) {

@@ -37,6 +37,7 @@ std::size_t FindRunner(const std::vector<std::string>& command);
 struct Start {
   std::vector<std::string> command;
   Variables variables;
+  bool is_in_script = false;  // which may add flags, or change the working directory
 };
 // Where a shell's script starts etcd, with that command in the shell's place ("docker run IMAGE
 // etcd"), and what the script has set; any other one as it is.

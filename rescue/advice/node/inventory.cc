@@ -50,6 +50,18 @@ void TakeScan(const FileView& view, ScanResult scan, Inventory& inventory) {
   inventory.scan = std::move(scan);
 }
 
+// Intact data or a running etcd is better evidence than a default behind a script.
+void DropGuesses(Inventory& inventory) {
+  const bool has_other = std::ranges::any_of(inventory.entries, [](const DataDirectory& entry) {
+    return entry.role == Role::kUnknown || entry.evidence == Evidence::kProcess;
+  });
+  for (DataDirectory& entry : inventory.entries) {
+    // The volumes of a container were searched already.
+    const bool is_guess = entry.layout.is_guessed && !entry.layout.host.container.is_known();
+    if (has_other && is_guess && entry.role == Role::kAwaited) entry.role = Role::kVacant;
+  }
+}
+
 bool IsOnVolumeOf(const EtcdPod& pod, const DataDirectory& entry) {
   return entry.layout.data_directory.starts_with(pod.directory + "/");
 }
@@ -101,7 +113,9 @@ std::string Inventory::MissingDirectory() const {
   if (!with_data().empty()) return {};
   const std::vector<std::string> all = All();
   const auto missing = std::ranges::find_first_of(all, PathsWith(Role::kAwaited));
-  return missing == all.end() ? "" : *missing;
+  if (missing == all.end()) return {};
+  const bool is_guessed = FindEntry(entries, missing->substr(1))->layout.is_guessed;
+  return is_guessed && !PathsWith(Role::kUnknown).empty() ? "" : *missing;
 }
 
 std::vector<std::string> Inventory::All() const {
@@ -147,11 +161,13 @@ Inventory TakeInventory(const FileView& root, const LiveClues& clues) {
     if (compat::Contains(inventory.in_use(), path)) continue;
     AddPath(Role::kInUse, Evidence::kProcess, path.substr(1), inventory);
   }
+  DropGuesses(inventory);
   if (!clues.scan) return inventory;
   inventory.lost_pods = FindPodsWithoutData(root);
   TakeDataOfPods(root, inventory);
   if (clues.always_scans || inventory.in_use().empty() || !inventory.lost_pods.empty()) {
     TakeScan(root, clues.scan(), inventory);
+    DropGuesses(inventory);
     TakeDataOfPods(root, inventory);
   }
   // The emptyDir of such a pod gets a diagnosis of its own.
@@ -168,6 +184,7 @@ Inventory TakeVolumeInventory(const FileView& volume, bool always_scans) {
   if (always_scans || inventory.in_use().empty()) {
     const NodeFiles files(volume, KindOf("kubeadm"));
     TakeScan(volume, ScanForData(files, "", {.directories = kMaxDirectoriesOnVolume}), inventory);
+    DropGuesses(inventory);
   }
   return inventory;
 }

@@ -87,6 +87,7 @@ Layout MakeLayout(std::string path, const NodeFiles& files, const Said& found) {
   layout.unread = found.warnings;
   std::ranges::copy(files.skipped(), std::back_inserter(layout.unread));
   layout.faults = found.faults;
+  layout.is_guessed = found.is_guessed;
   layout.covered_by = found.covered_by;
   layout.supervision = found.supervision;
   layout.user = found.user ? found.user : FindVolumeUser(files.view(), layout.data_directory);

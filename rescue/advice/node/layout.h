@@ -48,6 +48,8 @@ struct Layout {
   std::optional<EtcdUser> user;  // if its unit, its container or its volume shows one
   // The node's etcd uses this data directory, and not the one that was asked for.
   std::string instead;
+  // A script starts etcd, so `data_directory` is only the default, and no process confirms it.
+  bool is_guessed = false;
   std::string covered_by;                 // what the node mounts over it: "LABEL=etcd"
   std::string sqlite;                     // NodeKind::sqlite, where that is there; for people
   std::optional<EtcdPod> pod;             // whose volume has the data directory

@@ -147,6 +147,7 @@ DescribedMember DescribeMember(const FileView& view, const Layout& layout, std::
   LocalMember& member = described.member;
   member.directory = std::move(directory);
   member.has_data = HoldsMember(view, layout.data_directory);
+  member.is_in_layer = !layout.host.in_layer.empty();
   if (layout.pod) {
     const std::string& pod = layout.pod->name;
     member.stateful_set = layout.pod->name_space + "/" + pod.substr(0, pod.rfind('-'));
@@ -178,6 +179,7 @@ std::vector<Layout> FindContainerLayouts(const FileView& root) {
       Layout& layout = layouts.emplace_back();
       layout.host = std::move(said.host);
       layout.data_directory = *path;
+      layout.is_guessed = said.is_guessed;
       layout.manifest = std::move(said.path);
       layout.etcd = std::move(said.manifest);
     }
@@ -211,14 +213,15 @@ void AddRemovedServices(const FileView& root, const DescribedMember& known,
       directory.replace(at, own.size(), service);
     }
     const auto uses_it = [&](const auto& other) { return other.member.directory == directory; };
-    if (std::ranges::any_of(all, uses_it)) directory.clear();
+    if (known.member.is_in_layer || std::ranges::any_of(all, uses_it)) directory.clear();
     cluster.push_back({.directory = directory,
                        .name = name,
                        .peer_urls = {url},
                        .has_data = !directory.empty() && HoldsMember(root, directory.substr(1)),
                        .is_configured = true,
                        .compose_up = known.container.compose_up,
-                       .service = service});
+                       .service = service,
+                       .is_in_layer = known.member.is_in_layer});
   }
 }
 
@@ -257,7 +260,12 @@ std::vector<LocalCluster> FindLocalClusters(const FileView& root,
   for (const std::string& directory : directories) {
     add(LayoutOnMachine(root, directory, running), directory);
   }
-  for (const Layout& layout : FindContainerLayouts(root)) add(layout, "/" + layout.data_directory);
+  for (const Layout& layout : FindContainerLayouts(root)) {
+    // The container's process shows where its data is.
+    if (layout.is_guessed && compat::Contains(members, layout.etcd->name, &LocalMember::name))
+      continue;
+    add(layout, "/" + layout.data_directory);
+  }
 
   std::vector<LocalCluster> clusters = GroupByCluster(std::move(members));
   std::erase_if(clusters, [&](const LocalCluster& cluster) {

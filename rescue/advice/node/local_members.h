@@ -20,6 +20,7 @@ struct LocalMember {
   // For a Compose service whose container is gone: `docker compose ... up`, without the service.
   std::string compose_up = {};
   std::string service = {};
+  bool is_in_layer = false;  // Its data is in the container's own layer, and not on a volume.
 
   bool lacks_container() const { return !compose_up.empty(); }
   bool operator==(const LocalMember&) const = default;

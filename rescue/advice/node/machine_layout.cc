@@ -73,7 +73,7 @@ Layout LayoutOnMachine(const FileView& root, std::string_view data_directory,
     for (const DataDirectory& entry : configured.entries) {
       if (entry.role != Role::kInUse) continue;
       if (entry.layout.data_directory == path) {
-        is_said = entry.evidence == Evidence::kConfiguration;
+        is_said = entry.evidence == Evidence::kConfiguration && !entry.layout.is_guessed;
       } else {
         layout.others.push_back(entry.layout.data_directory);
       }
@@ -123,6 +123,7 @@ Layout LayoutOnMachine(const FileView& root, std::string_view data_directory,
     if (layout.host.kind->checks_own_address) AdvertiseListenAddress(*layout.etcd);
     TakeSettings(layout.host, runs->manifest, runs->tls);
     layout.host.process = runs->process;
+    layout.is_guessed = false;
     layout.instead.clear();
     layout.covered_by.clear();
   } else if (!is_said && !layout.pod && !layout.host.kind->data_directory.empty() &&

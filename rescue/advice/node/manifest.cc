@@ -545,7 +545,7 @@ std::vector<std::string> ContainerOptions(const std::vector<std::string>& comman
 
 Manifest ManifestOf(const std::vector<std::string>& command, const Variables& environment,
                     std::string_view place) {
-  const auto [inner, variables] = WithoutShell(command, environment);
+  const auto [inner, variables, is_in_script] = WithoutShell(command, environment);
   Manifest manifest;
   manifest.mounts = MountsOf(inner);
   for (const auto& [name, value] : variables) {
@@ -565,6 +565,7 @@ Manifest ManifestOf(const std::vector<std::string>& command, const Variables& en
   } else {
     manifest.shell_command = !command.empty();
   }
+  manifest.is_behind_script = is_in_script || manifest.shell_command;
   TakeFlags(ParseFlags(manifest.flags), place, settings);
   TakeValues(manifest, settings);
   return manifest;

@@ -67,11 +67,12 @@ struct Manifest {
   Variables tls;
   std::vector<std::string> flags;  // every argument after the program's name, as written
 
-  std::string directory;       // where it is started: relative paths begin there
-  std::string config_file;     // --config-file: etcd then ignores all other flags
-  std::string settings_file;   // on the node: the --config-file that these values were read from
-  std::string variables_file;  // on the node: a unit's EnvironmentFile=
-  bool shell_command = false;  // started in a way that hides its flags
+  std::string directory;          // where it is started: relative paths begin there
+  std::string config_file;        // --config-file: etcd then ignores all other flags
+  std::string settings_file;      // on the node: the --config-file that these values were read from
+  std::string variables_file;     // on the node: a unit's EnvironmentFile=
+  bool shell_command = false;     // started in a way that hides its flags
+  bool is_behind_script = false;  // so that etcd may get further flags
   std::vector<Mount> mounts;
   // Settings that name other nodes, for NodeKind::members: "ALL_ETCD_ENDPOINTS".
   Variables addresses;

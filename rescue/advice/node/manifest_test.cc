@@ -277,7 +277,8 @@ TEST_CASE("Variables that hold one another, and scripts that start themselves, c
     script += "A=$A$A\n";
   }
   CHECK(Parsed(Pod(pod)).data_dir.size() < kMiB);
-  const auto [command, variables] = WithoutShell({"sh", "-c", script + "sh -c $X"}, {});
+  const auto [command, variables, is_in_script] =
+      WithoutShell({"sh", "-c", script + "sh -c $X"}, {});
   CHECK(command.front() == "sh");
 }
 

@@ -40,8 +40,14 @@ Steps ForLocalMember(Step step, const LocalMember& member) {
     step = {.command = RescueCommand("next"), .action = Action::kLook};
   }
   // etcd must not start on old data, nor on an empty volume while its cluster may have no leader.
-  return {CreateContainer(member, rejoins && !member.has_data && !member.directory.empty()),
-          std::move(step)};
+  Steps steps = {CreateContainer(member, rejoins && !member.has_data && !member.directory.empty()),
+                 std::move(step)};
+  // A new container's own layer cannot be prepared for a member.
+  if (member.is_in_layer) {
+    steps.front().sentence = fmt::format(
+        "give {} a volume for its data directory in the Compose file; then", member.service);
+  }
+  return steps;
 }
 
 // A member's name does not resolve because its container is gone. With its data it can be started.

@@ -70,6 +70,17 @@ TEST_CASE("AStoppedIntactMajorityOnOneMachineIsStarted") {
         CommandList{"docker start m0", "up -d m1", "etcd-rescue next"});
 }
 
+TEST_CASE("AServiceWithoutAVolumeGetsOneBeforeItRejoins") {
+  SharedMachine machine({State::kStopped, State::kStopped, State::kCorrupt});
+  machine.RemoveContainer(1);
+  machine.cluster[1].directory.clear();
+  machine.cluster[1].is_in_layer = true;
+  const Step rejoin = {
+      .command = RescueCommand("rejoin"), .place = StepPlace::On("m1"), .action = Action::kRejoin};
+  CHECK(TextOf(procedures::ForThisMachine({rejoin}, machine.cluster))
+            .starts_with("give m1 a volume"));
+}
+
 TEST_CASE("OnlyOneMemberOfAMachineIsRecovered") {
   SharedMachine machine({State::kCorrupt, State::kStopped, State::kCorrupt});
   CHECK(machine.PlannedCommands() == CommandList{"docker stop m0", "docker stop m2",
