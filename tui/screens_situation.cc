@@ -112,8 +112,7 @@ void AddWayPastRefusal(const Error& refusal, Page& page) {
 
 // Without a WAL or a configuration, only the operator knows which member the data belongs to.
 void AddNames(const Model& model, Page& page) {
-  const auto& advice = model.chosen().look.advice;
-  if (!advice || !etcd::JudgeRepair(*advice).is_possible.is_unknown()) return;
+  if (!model.chosen().needs_name()) return;
   for (const raftlog::Member& member : model.assessment.unseen) {
     if (member.name.empty()) continue;
     page.view.question = "It can be repaired with a new WAL. Which member is it?";
@@ -167,8 +166,9 @@ void ShowOtherCure(const Model& model, Page& page) {
 
 void ShowNoRepair(const Model& model, Page& page) {
   page.view.question = "What do you want to do?";
-  AddNames(model, page);
+  // A wrong name gives the member another one's address, so no name is the default.
   AddLeave(model, page);
+  AddNames(model, page);
   AddUndo(model, page);
   const Examined& chosen = model.chosen();
   if (chosen.look.diagnosis && chosen.look.diagnosis->serves) return;

@@ -24,9 +24,8 @@ Steps WhileStopped(const Situation& s, const Steps& moves) {
 // These commands ask for no consent, so their heading states the loss.
 Steps PutBack(const Situation& s, const BetterLocalCopy& better) {
   Steps steps = WhileStopped(s, better.copy->put_back);
-  if (better.given_up.is_contained() && !better.given_up.counts_deleted()) return steps;
-  steps.insert(steps.begin(), Heading("put it back, which loses " +
-                                      etcd::DescribeLoss(better.given_up, "that copy")));
+  if (better.loss.empty()) return steps;
+  steps.insert(steps.begin(), Heading("put it back, which loses " + better.loss));
   return steps;
 }
 
@@ -86,6 +85,11 @@ Detected BetterCopy(const Situation& s) {
   Cause cause{
       .summary = fmt::format("{} has better data in a directory that was set aside.", s.name),
       .evidence = better->balance};
+  const bool has_lost_data = better->lineage.has_lost_data();
+  if (has_lost_data) {
+    cause.summary = etcd::Describe(better->lineage, "etcd on " + s.name) + ".";
+    cause.note = Say(fmt::format("if that was meant, move {} to another place", label));
+  }
   if (better->copy->put_back.empty()) {
     cause.steps = Say(fmt::format("mount the disk, and swap {} with member/", label));
     return cause;
@@ -101,8 +105,14 @@ Detected BetterCopy(const Situation& s) {
     if (rival.empty()) rival = "the current data";
   }
   if (rival.empty()) return cause;
-  cause.summary = fmt::format(
-      "{} has other data in a directory that was set aside, and only one can be kept.", s.name);
+  cause.note.clear();
+  if (!has_lost_data) {
+    cause.summary = fmt::format(
+        "{} has other data in a directory that was set aside, and only one can be kept.", s.name);
+  }
+  if (better->lineage.is_in_doubt() && !s.data.corruption.any()) {
+    cause.details.push_back(etcd::Describe(better->lineage, "this member"));
+  }
   cause.question = fmt::format("do you want the data in {} instead of {}?", label, rival);
   cause.if_yes = std::exchange(
       cause.steps, Say(fmt::format("to keep {}, move {} to another place", rival, label)));

@@ -113,10 +113,33 @@ TEST_CASE("AnEmptyClusterThatServesIsNotHealthyBesideItsOldData") {
   const Disk alone = {1, {}, 1};
   World world = {.size = 1, .machines = {{{.runs = true, .disk = alone, .aside = MemberWith(12)}}}};
   CHECK(AnswerIn(world).code == "better-copy");
-  // An earlier state of the same history was restored on purpose.
   world.machines[0].disk.history = {6};
-  CHECK(AnswerIn(world).code == "healthy");
-  CHECK(TextOf(AnswerIn(world).note).starts_with("aside is not in use. It holds 6 keys"));
+  CHECK(AnswerIn(world).summary == "etcd on m0 has lost data: it went back to an earlier state.");
+  CHECK((!AnswerIn(world).question.empty() && TextOf(AnswerIn(world).if_yes).contains("mv")));
+  Observations restored = world.SeenFrom(0);
+  restored.data.summary.origin = etcd::LogOrigin::kRestore;
+  restored.data.summary.entry_samples.clear();
+  const Cause cause = Diagnose(restored).first();
+  CHECK(cause.code == "healthy");
+  CHECK(TextOf(cause.note).starts_with("aside is not in use. It holds 6 keys"));
+}
+
+TEST_CASE("NoCureOfAnObstacleLetsEtcdStartOnNothing") {
+  const std::function<void(Observations&)> obstacles[] = {
+      [](Observations& seen) { seen.access.closed_parent = {"closed", {{.command = "x"}}, true}; },
+      [](Observations& seen) { seen.access.missing_wal = {"missing", {{.command = "x"}}, true}; },
+      [](Observations& seen) { seen.access.unusable = "wrong owner"; },
+      [](Observations& seen) { seen.access.free_bytes = 0; },
+      [](Observations& seen) { seen.configuration.faults = {{"/etc/etcd.yaml", 3, "bad"}}; },
+      [](Observations& seen) { seen.process.lock_holder = "process 7"; }};
+  for (const auto& add_obstacle : obstacles) {
+    Observations seen = World{.size = 1, .machines = {}}.SeenFrom(0);
+    add_obstacle(seen);
+    const Cause cause = Diagnose(seen).first();
+    INFO(cause.summary);
+    CHECK_FALSE(cause.Does(Action::kStart));
+    CHECK((cause.code == "no-data" || cause.steps.front().action == Action::kStop));
+  }
 }
 
 TEST_CASE("ApplyDoesNotPassOverABetterOrUnreadableCopy") {

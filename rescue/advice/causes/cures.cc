@@ -277,7 +277,7 @@ Members FindUnprovenPartners(const Situation& s) {
 }
 
 Steps IfAlreadyCorrected(const Situation& s) {
-  if (s.process.is_running || !FindUnprovenPartners(s).empty()) return {};
+  if (s.process.is_running || s.WouldStartEmpty() || !FindUnprovenPartners(s).empty()) return {};
   return Prefixed("if that is already corrected, ", s.commands.start);
 }
 
@@ -349,8 +349,11 @@ Steps RejoinSteps(Steps rejoin, const raftlog::Member* cluster) {
 }
 
 void AddBalance(const Situation& s, const MemberState& other, Cause& cause) {
-  std::string text = s.WeighAgainst(other).text;
-  if (!text.empty()) cause.details.push_back(std::move(text));
+  const Balance& balance = s.WeighAgainst(other);
+  if (!balance.text.empty()) cause.details.push_back(balance.text);
+  if (other.member.id == 0 && balance.lineage.has_lost_data() && !balance.has_more.is_yes()) {
+    cause.details.push_back(etcd::Describe(balance.lineage, s.name));
+  }
 }
 
 Steps ComparisonSteps(const Members& others, const std::string& name, StepCommand diagnose) {

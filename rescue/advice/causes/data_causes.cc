@@ -112,7 +112,7 @@ Detected PathUnusable(const Situation& s) {
   };
   const PathProblem& parent = s.access.closed_parent;
   if (!parent.text.empty() && !s.responds() && (parent.is_proven || s.Logs("data-unreadable"))) {
-    return with_cure(s.Failing("") + ": it cannot reach or create its data directory.", parent);
+    return with_cure(s.Failing("") + ": it cannot reach its data directory.", parent);
   }
   if (s.access.missing_wal.text.empty()) return {};
   return with_cure(fmt::format("The WAL directory of etcd on {} is missing.", s.name),

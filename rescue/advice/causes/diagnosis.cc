@@ -56,6 +56,7 @@ bool IsObstacle(const Situation& s, const Cause& cause) {
 
 // Whether a new member would fail on this node for the same reason.
 bool OutlastsReplacement(const Situation& s, const Cause& cause) {
+  if (cause.is_only_logged) return false;
   if (cause.code == "address-in-use") return true;
   // A file with a read error can be left behind.
   if (cause.code == "data-unreadable" && !s.access.unreadable.empty()) return false;
@@ -83,6 +84,36 @@ std::ptrdiff_t RankAboveReplacement(const Situation& s, std::vector<Cause>& caus
   const auto rest = std::ranges::stable_partition(
       causes, [&](const Cause& cause) { return OutlastsReplacement(s, cause); });
   return rest.begin() - causes.begin();
+}
+
+// A supervisor starts etcd as soon as an obstacle is gone. Without its data, etcd would then found
+// an empty cluster. So the data comes first, or else etcd is stopped until it is back.
+void KeepFromStartingEmpty(const Situation& s, std::vector<Cause>& causes) {
+  const auto is_obstacle = [](const Cause& cause) {
+    return compat::Contains(kObstaclesOfNode, cause.code) && cause.code != "no-volume" &&
+           cause.code != "other-directory";
+  };
+  if (!s.WouldStartEmpty() || !is_obstacle(causes.front())) return;
+  // On a full disk, there is only room to rename a directory.
+  const bool has_room = !compat::Contains(causes, "disk-full", &Cause::code);
+  const auto data = std::ranges::find_if(causes, [&](const Cause& cause) {
+    return cause.code == "better-copy" ||
+           (has_room && (cause.code == "no-data" || cause.code == "member-emptied"));
+  });
+  if (data != causes.end()) {
+    std::rotate(causes.begin(), data, data + 1);
+    return;
+  }
+  Cause& cause = causes.front();
+  cause.details.emplace_back("its data is missing too, so etcd would start as an empty cluster");
+  Steps steps = s.commands.stop;
+  // Stopping a static pod moves the manifest, so the cure would name a file that is gone.
+  if (steps.empty() || !s.configuration.is_pod) Append(steps, cause.steps);
+  std::erase_if(steps, [](const Step& step) { return step.action == Action::kStart; });
+  if (steps.empty() || steps.back().action != Action::kDiagnose) {
+    steps.push_back(OwnCommand(s, Action::kDiagnose));
+  }
+  cause.steps = std::move(steps);
 }
 
 // Starting an intact member helps only if it is merely stopped, or lacks quorum. Causes that lead
@@ -271,6 +302,9 @@ Diagnosis Diagnose(const Observations& observations) {
     diagnosis.causes.push_back(*std::move(cause));
   }
   std::ranges::stable_sort(diagnosis.causes, {}, &Cause::severity);
+  if (compat::Contains(diagnosis.causes, Cure::kRejoin, &Cause::cure)) {
+    std::ranges::stable_partition(diagnosis.causes, std::not_fn(&Cause::is_only_logged));
+  }
   // compare would only send the operator back here.
   if (diagnosis.first().Does(Action::kCompare)) {
     std::ranges::stable_partition(diagnosis.causes,
@@ -279,6 +313,7 @@ Diagnosis Diagnose(const Observations& observations) {
              situation.IsRejoinUnfinished()) {
     RankAboveReplacement(situation, diagnosis.causes);
   }
+  KeepFromStartingEmpty(situation, diagnosis.causes);
   if (observations.is_empty()) MentionOtherData(situation, diagnosis.causes.front());
   Cause& first = diagnosis.causes.front();
   Append(first.note, NoteGivenUpCopy(situation));
@@ -299,7 +334,8 @@ Diagnosis Diagnose(const Observations& observations) {
   diagnosis.cluster = DescribeCluster(situation, is_data_safe ? ", so no data is at risk" : "");
   const bool lacks_leader = !situation.serves && situation.home == nullptr;
   const bool may_recover = first.cure == Cure::kApply || first.Does(Action::kCompare) ||
-                           !first.if_yes.empty() || (lacks_leader && situation.voters > 1);
+                           (!first.if_yes.empty() && !situation.serves) ||
+                           (lacks_leader && situation.voters > 1);
   if (situation.has_data() && may_recover) diagnosis.data = DescribeData(situation);
   // An emptied node may no longer know which member it was.
   const bool is_empty = situation.data.state == DataState::kEmpty;

@@ -34,6 +34,8 @@ struct Cause {
   std::string question = {};
   Steps if_yes = {};
   Steps steps = {};  // the `next` line
+  bool is_only_logged =
+      false;  // It may be over, because nothing that was observed now confirms it.
 
   bool is_upgrade_risk() const { return severity == Severity::kUpgradeRisk; }
   bool Does(Action action) const { return compat::Contains(steps, action, &Step::action); }
@@ -58,6 +60,7 @@ struct Diagnosis {
   std::string confirmed_values;  // empty unless the database was checked
 
   const Cause& first() const { return causes.front(); }
+  bool has_better_copy() const { return compat::Contains(causes, "better-copy", &Cause::code); }
   bool is_healthy() const { return first().cure == Cure::kNone; }
 };
 

@@ -577,8 +577,18 @@ TEST_CASE("WhatKeepsEtcdFromStartingComesBeforeAnyReplacement") {
   const std::pair<std::string_view, Change> obstacles[] = {
       {"unknown-flag", dies_of("flag provided but not defined: -x")},
       {"configuration-invalid", dies_of("failed to verify flags")},
-      {"address-in-use", dies_of("bind: address already in use")},
-      {"wrong-version", dies_of("incompatible with current running cluster")},
+      {"address-in-use",
+       [&](Observations& seen) {
+         dies_of("bind: address already in use")(seen);
+         seen.configuration.is_port_taken = true;
+       }},
+      {"wrong-version",
+       [&](Observations& seen) {
+         dies_of("incompatible with current running cluster")(seen);
+         seen.data.version = 0;
+         seen.configuration.version = 3004;
+         for (MemberState& other : seen.others) other.cluster.version = 3005;
+       }},
       {"certificate-missing", has_certificate(Kind::kMissing)},
       {"certificate-expired", has_certificate(Kind::kExpired)},
       {"certificate-mismatch", has_certificate(Kind::kWrongKey)},
@@ -608,6 +618,9 @@ TEST_CASE("WhatKeepsEtcdFromStartingComesBeforeAnyReplacement") {
   // A replacement cures these, does not depend on them, or has to prevent a start.
   const Change others[] = {
       dies_of("something new"),
+      dies_of("bind: address already in use"),
+      dies_of("incompatible with current running cluster"),
+      dies_of("open member/snap/db: read-only file system"),
       [&](Observations& seen) {
         seen.data.state = DataState::kEmpty;
         seen.configuration.lists_only_itself = true;

@@ -61,6 +61,10 @@ Steps NoteOldCopy(const Situation& s) {
       continue;
     steps = {{.sentence = fmt::format("{} is not in use. It holds {}", copy.data.label,
                                       etcd::DescribeLoss(parting.second, "the cluster"))}};
+    if (const auto verdict = JudgeBeside(s, copy);
+        verdict.is_abandoned() || verdict.is_in_doubt()) {
+      steps.front().sentence += "; " + etcd::Describe(verdict, "this member");
+    }
     if (const auto& keys = parting.second.keys;
         keys && keys->missing.count + keys->changed.certain() > 0) {
       steps.push_back(

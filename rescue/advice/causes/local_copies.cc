@@ -19,20 +19,23 @@ std::optional<etcd::KeySpaceHash> HashOf(const MemberState& member) {
                             member.hash->compact_revision};
 }
 
-// Whether the current data, which is the first copy, may have to give way to one that was set aside.
-bool MayGiveWay(const etcd::Copy& own, const OtherCopy& other, const etcd::Parting& parting) {
-  if (parting.first.total_writes == 0) return true;
-  const bool may_be_unrelated =
-      parting.relation == etcd::Relation::kUnknown && !parting.first.may_be_restore;
-  if (may_be_unrelated || own.replaced_cluster) return false;
-  // A cluster that serves needs no step. The note on the copy names what it has.
-  if (own.serves && parting.has_common_past) return false;
+etcd::LineageVerdict JudgeBeside(const etcd::Copy& own, const OtherCopy& other,
+                                 const etcd::Parting& parting) {
   // A directory beside this one may hold another etcd, such as the one for events.
-  if (other.is_outside && own.cluster_id != other.data.cluster_id && !parting.has_common_past &&
-      own.serves && etcd::JudgeLoss(parting).certainty != etcd::Certainty::kNone) {
-    return false;
-  }
-  return etcd::IsRival(parting.Reversed());
+  const bool is_apart = other.is_outside && own.cluster_id != other.data.cluster_id &&
+                        !HaveCommonUrl(own.peer_urls, other.data.peer_urls);
+  return etcd::JudgeLineage(own, other.data, parting,
+                            is_apart ? etcd::Tie::kNone : etcd::Tie::kUnknown);
+}
+
+// Whether the current data, which is the first copy, may have to give way to one that was set aside.
+bool MayGiveWay(const etcd::Copy& own, const etcd::Parting& parting,
+                const etcd::LineageVerdict& verdict) {
+  if (parting.first.total_writes == 0 || verdict.has_lost_data()) return true;
+  if (own.replaced_cluster || !etcd::IsRival(parting.Reversed())) return false;
+  // A cluster that serves is otherwise questioned only beside a history that is not its own.
+  if (own.serves) return verdict.is_in_doubt() && parting.differs && !parting.has_common_past;
+  return parting.relation != etcd::Relation::kUnknown || parting.first.may_be_restore;
 }
 
 }  // namespace
@@ -72,9 +75,15 @@ Balance Weigh(etcd::Copy own, const MemberState& other) {
                              : has_objects_there || (!has_more && parting.second.total_writes >
                                                                       parting.first.total_writes);
   return {.parting = parting,
+          .lineage = etcd::JudgeLineage(own, theirs, parting),
           .has_more = Fact::Observed(has_more),
           .has_fewer = Fact::Observed(has_fewer),
           .text = etcd::DescribeBothChoices(parting, "this disk", theirs.label)};
+}
+
+etcd::LineageVerdict JudgeBeside(const Observations& seen, const OtherCopy& other) {
+  const etcd::Copy own = OwnCopy(seen);
+  return JudgeBeside(own, other, etcd::FindParting(own, other.data));
 }
 
 bool LacksUsableData(const Observations& seen) {
@@ -89,19 +98,27 @@ std::optional<BetterLocalCopy> FindBetterCopy(const Observations& seen, bool is_
   const bool serves = own.serves;
   const bool has_nothing = LacksUsableData(seen);
   std::vector<const OtherCopy*> candidates;
+  std::vector<etcd::LineageVerdict> verdicts = {{}};  // by position in the comparison
   for (const OtherCopy& copy : seen.copies) {
     const bool is_needed_again = !serves && is_rejoin_unfinished && copy.is_from_rejoin;
     if (copy.is_other_member || copy.is_partial || (copy.is_given_up && !is_needed_again)) continue;
     if (!serves && home != nullptr && !Weigh(copy.data, *home).has_more.is_yes()) continue;
     const etcd::Parting parting = etcd::FindParting(own, copy.data);
     const bool may_lose_less = own.repair_loss.value_or(0) > 0 && parting.is_one_history();
-    if (has_nothing || may_lose_less || MayGiveWay(own, copy, parting)) candidates.push_back(&copy);
+    const auto verdict = has_nothing ? etcd::LineageVerdict() : JudgeBeside(own, copy, parting);
+    if (!has_nothing && !may_lose_less && !MayGiveWay(own, parting, verdict)) continue;
+    candidates.push_back(&copy);
+    verdicts.push_back(verdict);
   }
   if (candidates.empty()) return std::nullopt;
   const etcd::Comparison all = CompareWithOwn(seen, candidates);
   const std::size_t first = all.ranking.front();
   const std::size_t second = all.needs_choice ? all.History(1).front() : 0;
-  const std::size_t best = first != 0 ? first : second;
+  // A member that serves is ranked first in its history, also if it has gone back.
+  const auto witness = std::ranges::find_if(
+      all.ranking, [&](std::size_t position) { return verdicts[position].has_lost_data(); });
+  std::size_t best = first != 0 ? first : second;
+  if (best == 0 && witness != all.ranking.end()) best = *witness;
   const std::size_t rival =
       first != 0 && (has_nothing || all.standings[0].writes == 0) ? second : 0;
   const etcd::Copy& data = all.survivors[best];
@@ -114,12 +131,17 @@ std::optional<BetterLocalCopy> FindBetterCopy(const Observations& seen, bool is_
     balance = fmt::format("{}: {}", data.label, Weigh(data, *home).text);
   }
   const bool is_usable = !has_nothing && all.standings[0].writes > 0;
+  const etcd::LossVerdict verdict = all.Verdict(best, 0);
   const bool needs_choice =
-      all.needs_choice || (is_usable && (!all.Between(best, 0).is_one_history() ||
-                                         etcd::NeedsConsent(all.Verdict(best, 0))));
-  return BetterLocalCopy{candidates[best - 1], all.standings[best].writes,
-                         has_nothing ? etcd::OwnPart() : all.Lost(best, 0), std::move(balance),
-                         needs_choice ? all.survivors[rival].label : ""};
+      all.needs_choice || (is_usable && (serves || !all.Between(best, 0).is_one_history() ||
+                                         etcd::NeedsConsent(verdict)));
+  const bool loses = !has_nothing && verdict.certainty != etcd::Certainty::kNone;
+  return BetterLocalCopy{.copy = candidates[best - 1],
+                         .writes = all.standings[best].writes,
+                         .lineage = verdicts[best],
+                         .loss = loses ? etcd::DescribeLoss(all.Lost(best, 0), "that copy") : "",
+                         .balance = std::move(balance),
+                         .rival = needs_choice ? all.survivors[rival].label : ""};
 }
 
 const OtherCopy* FindBaseCopy(const Observations& seen) {

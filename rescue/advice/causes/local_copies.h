@@ -3,13 +3,15 @@
 #pragma once
 
 #include "rescue/advice/causes/observations.h"
+#include "rescue/etcd/compare/lineage.h"
 
 namespace rescue::causes {
 
 // A copy on this machine beside a running member.
 struct Balance {
   etcd::Parting parting = {};  // The local copy is its first one.
-  Fact has_more = {};          // It must not be given up without a comparison.
+  etcd::LineageVerdict lineage = {};
+  Fact has_more = {};  // It must not be given up without a comparison.
   Fact has_fewer = {};
   std::string text = {};  // with the loss of each choice; empty if that is unknown
 
@@ -23,10 +25,14 @@ Balance Weigh(etcd::Copy own, const MemberState& other);
 struct BetterLocalCopy {
   const OtherCopy* copy = nullptr;
   std::uint64_t writes = 0;
-  etcd::OwnPart given_up = {};  // what only the current data has
+  etcd::LineageVerdict lineage = {};
+  std::string loss = {};  // of putting it back; empty if there is none
   std::string balance = {};
   std::string rival = {};  // the other choice; empty if there is nothing to choose
 };
+
+// How this member's data relates to another copy on its machine.
+etcd::LineageVerdict JudgeBeside(const Observations& seen, const OtherCopy& other);
 
 // Whether this member's data is missing or beyond repair.
 bool LacksUsableData(const Observations& seen);

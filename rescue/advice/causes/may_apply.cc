@@ -163,6 +163,11 @@ Status CheckRunningMembers(const Situation& s, const RunningMembers& running,
 
   auto refusal = Fail(ErrorKind::kRefused, kMembersAnswer, reason,
                       diagnose + " to find the cause and the fix");
+  if (intent.restores_backup) {
+    refusal.error().hint += fmt::format(
+        ". `etcd-rescue check --from BACKUP` on {} shows whether that cluster has lost data",
+        NameOf(running.serving().front()));
+  }
   // Without data, an override could only start an empty second cluster.
   if (!s.has_data() && !intent.restores_backup) return refusal;
   refusal.error().hint +=

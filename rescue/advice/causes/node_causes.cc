@@ -52,6 +52,23 @@ Detected LockedFromElsewhere(const Situation& s) {
            .action = Action::kLook}}};
 }
 
+Detected GuessedDirectory(const Situation& s) {
+  const std::vector<std::string> paths = s.ListPossibleDirectories();
+  if (!s.configuration.is_directory_guessed || !s.is_directory_empty || s.responds() ||
+      paths.empty()) {
+    return {};
+  }
+  Cause cause{.summary = fmt::format("It is unknown which data directory etcd on {} uses.", s.name),
+              .evidence = fmt::format("a script starts it, and {} is only etcd's default",
+                                      s.commands.directory),
+              .steps = {Heading("examine the directory that the script gives to etcd")}};
+  for (const std::string& path : paths) {
+    cause.steps.push_back(
+        {.command = RescueCommand("diagnose", ShellWord(path)), .action = Action::kDiagnose});
+  }
+  return cause;
+}
+
 // Returns the problem of one of these kinds that matters most: that of a peer certificate.
 const CertificateProblem* FindProblem(const Situation& s, std::initializer_list<Kind> kinds) {
   const CertificateProblem* found = nullptr;
@@ -94,7 +111,9 @@ Detected DataUnreadable(const Situation& s) {
         .evidence = s.access.unreadable,
         .steps = {GainAccess(s)}};
   }
-  if (s.responds() || (s.access.unusable.empty() && !s.Logs("data-unreadable"))) return {};
+  // etcd logs a missing permission for a directory that it cannot create, but the data is missing.
+  const bool is_logged = s.Logs("data-unreadable") && !s.is_directory_empty;
+  if (s.responds() || (s.access.unusable.empty() && !is_logged)) return {};
   const std::string& user = s.access.etcd_user;
   const bool is_owner_wrong = !s.access.unusable.empty() && !user.empty();
   return Cause{
@@ -105,7 +124,8 @@ Detected DataUnreadable(const Situation& s) {
                     ? Step{.command = fmt::format("chown -R {0} {1} && chmod -R u+rwX {1}",
                                                   ShellWord(user), s.commands.directory)}
                     : Step{"correct the owner, the mode or the mount options",
-                           fmt::format("ls -lR {0}; findmnt -T {0}", s.commands.directory)}}};
+                           fmt::format("ls -lR {0}; findmnt -T {0}", s.commands.directory)}},
+      .is_only_logged = s.access.unusable.empty()};
 }
 
 Detected FilesDeleted(const Situation& s) {
@@ -189,7 +209,7 @@ Detected NoVolume(const Situation& s) {
 }
 
 Detected OtherDirectory(const Situation& s) {
-  if (s.access.other_directory.empty()) return {};
+  if (s.access.other_directory.empty()) return GuessedDirectory(s);
   return Cause{.summary = "etcd on this node does not use this data directory.",
                .evidence = "it uses " + Printable(s.access.other_directory, 200),
                .steps = {s.is_copy ? Step{Offer("[specify that directory with <--data-dir>]")}
@@ -249,6 +269,9 @@ Detected WrongVersion(const Situation& s) {
   Cause cause{
       .summary = s.Failing("") + ": it has the wrong version for its data or its cluster.",
       .steps = Reconfigure(s, "install the etcd version that the other members run, and start it")};
+  const unsigned of_cluster = s.home == nullptr ? 0 : s.home->cluster.version;
+  cause.is_only_logged =
+      !is_too_old && (installed == 0 || of_cluster == 0 || installed == of_cluster);
   if (s.data.version == 0 || installed == s.data.version) return cause;
   cause.evidence = "the data was written by " + Release(s.data.version);
   if (installed != 0) cause.evidence += ", and the node starts " + Release(installed);

@@ -52,6 +52,7 @@ struct MemberState {
   // It has confirmed a read, and still lacks this revision, which another member had before.
   std::optional<std::uint64_t> lacked_revision = {};
   std::string fault = {};  // seen when it was asked to read its data: "has a corrupt database"
+  bool is_named = false;   // Its cluster responds at --endpoints.
 };
 
 inline bool LacksRevisionOf(const MemberState& member, const MemberState& other) {
@@ -242,6 +243,8 @@ struct Configuration {
   std::map<std::string, std::string> places;
   bool is_on_docker_volume = false;    // Access::unmounted is such a volume's device
   bool has_default_directory = false;  // no setting was seen to name another data directory
+  bool is_directory_guessed = false;   // as in node::Layout
+  bool is_port_taken = false;          // etcd does not respond, but a process listens there
 };
 
 struct CertificateProblem {

@@ -37,6 +37,7 @@ Situation::Situation(const Observations& observations)
     : Observations(observations),
       name(HasOwnName(self.member) ? NameOf(self.member) : "this node"),
       serves(self.reach == Reach::kHasLeader || process.commits) {
+  is_directory_empty = data.state == DataState::kEmpty && access.unmounted.empty();
   if (data.state == DataState::kEmpty && !responds() && MayUseOtherDirectory()) {
     data.state = DataState::kUnknown;
   }
@@ -60,7 +61,7 @@ Situation::Situation(const Observations& observations)
 // --initial-cluster often lists members that were removed long ago, and their machines may have been
 // reused. Such an address matters only if a cluster that is related to this member answers there.
 bool Situation::IsRelevant(const MemberState& other) const {
-  if (other.member.id != 0 || !data.has_current_members) return true;
+  if (other.member.id != 0 || !data.has_current_members || other.is_named) return true;
   if (WasRemovedByRescue(other) && other.reach == Reach::kDown) return !other.is_on_this_machine;
   if (other.reach < (serves ? Reach::kHasLeader : Reach::kNoAnswer)) return false;
   if (!HasOtherClusterId(*this, other) || IsListedBy(other)) return true;
@@ -185,7 +186,26 @@ bool Situation::HasInvalidConfiguration() const {
 
 bool Situation::MayUseOtherDirectory() const {
   return HasInvalidConfiguration() ||
+         (configuration.is_directory_guessed && !ListPossibleDirectories().empty()) ||
          (configuration.has_default_directory && !responds() && DiedOf("unknown-flag"));
+}
+
+std::vector<std::string> Situation::ListPossibleDirectories() const {
+  std::vector<std::string> paths = search.copies;
+  for (const OtherCopy& copy : copies) {
+    std::erase(paths, copy.path);
+    std::erase(paths, ParentPath(copy.path));
+  }
+  return paths;
+}
+
+bool Situation::WouldStartEmpty() const {
+  if (responds() || is_copy || IsRejoinUnfinished()) return false;
+  if (!access.missing_wal.text.empty()) return true;
+  const bool may_be_elsewhere = MayUseOtherDirectory() && !ListPossibleDirectories().empty();
+  // A working cluster turns away a member that claims to be new, unless that does not ask.
+  return is_directory_empty && !may_be_elsewhere &&
+         (home == nullptr || configuration.lists_only_itself);
 }
 
 std::string Situation::Failing(std::string_view running) const {

@@ -19,8 +19,9 @@ struct Situation : Observations {
   Situation(const Situation&) = delete;
   Situation& operator=(const Situation&) = delete;
 
-  std::string name;     // of this member, or "this node"
-  bool serves = false;  // this member is proven to have a leader
+  std::string name;                 // of this member, or "this node"
+  bool serves = false;              // this member is proven to have a leader
+  bool is_directory_empty = false;  // also if it is unknown whether etcd uses that directory
 
   // The other members, each in exactly one list.
   Members leading;      // they have a leader
@@ -66,8 +67,13 @@ struct Situation : Observations {
   bool DiedOf(std::string_view code) const;
   // Whether the node's files, or etcd's log, show an error in etcd's settings.
   bool HasInvalidConfiguration() const;
-  // Whether etcd may find its data elsewhere once its settings are corrected, as with --datadir.
+  // Whether etcd may find its data elsewhere once its settings are corrected, as with --datadir,
+  // or behind a script.
   bool MayUseOtherDirectory() const;
+  // Returns the data on this machine that is not known to have been set aside by this member.
+  std::vector<std::string> ListPossibleDirectories() const;
+  // Whether etcd would found an empty cluster if nothing kept it from starting.
+  bool WouldStartEmpty() const;
 
   // "etcd on cp-1", followed by "cannot start" if it does not respond, and otherwise by `running`.
   std::string Failing(std::string_view running) const;

@@ -27,6 +27,11 @@ std::string LoggedWord(const Situation& s, std::string_view before, std::string_
   return rest.substr(0, rest.find_first_not_of(characters));
 }
 
+// Returns how a cure ends.
+std::string_view ThenStart(const Situation& s) {
+  return s.WouldStartEmpty() ? ", but do not start etcd yet" : "; then start etcd";
+}
+
 Step ReadLog(const Situation& s) {
   return {.sentence = s.log.command.empty() ? "read etcd's log" : "",
           .command = s.log.command,
@@ -86,9 +91,10 @@ Cause RejectedSettings(const Situation& s) {
   return {.summary = s.Failing("") + ": it rejects its configuration.",
           .evidence = s.log.last_fatal.empty() ? s.log.last_before_exit : s.log.last_fatal,
           .note = IfAlreadyCorrected(s),
-          .steps = Reconfigure(s, fmt::format("correct that setting {}; then start etcd",
+          .steps = Reconfigure(s, fmt::format("correct that setting {}{}",
                                               file.empty() ? InConfiguration(s, "--name")
-                                                           : "in " + Printable(file, 200)))};
+                                                           : "in " + Printable(file, 200),
+                                              ThenStart(s)))};
 }
 
 // Returns the variable that etcd has found beside the flag for the same setting, or an empty string.
@@ -111,8 +117,8 @@ Cause ConflictingVariable(const Situation& s, const std::string& variable) {
                                  flag, variable),
           .details = {"etcd 3.4 and later reject that, even if the two values are equal"},
           .note = IfAlreadyCorrected(s),
-          .steps = Reconfigure(s, fmt::format("keep only {}{}: remove {} {}; then start etcd",
-                                              variable, place, flag, InConfiguration(s, flag)))};
+          .steps = Reconfigure(s, fmt::format("keep only {}{}: remove {} {}{}", variable, place,
+                                              flag, InConfiguration(s, flag), ThenStart(s)))};
 }
 
 }  // namespace
@@ -162,13 +168,13 @@ Detected UnknownFlag(const Situation& s) {
         .summary = s.Failing("") + ": it rejects its flags.",
         .evidence = s.log.last_fatal,
         .note = IfAlreadyCorrected(s),
-        .steps = Reconfigure(s, fmt::format("correct that setting {}; then start etcd", place))};
+        .steps = Reconfigure(s, fmt::format("correct that setting {}{}", place, ThenStart(s)))};
   }
   return Cause{.summary = fmt::format("{}: this etcd has no flag --{}.", s.Failing(""), flag),
                .details = {"an upgrade may have removed or renamed the flag"},
                .note = IfAlreadyCorrected(s),
                .steps = Reconfigure(
-                   s, fmt::format("remove or correct --{} {}; then start etcd", flag, place))};
+                   s, fmt::format("remove or correct --{} {}{}", flag, place, ThenStart(s)))};
 }
 
 Detected AddressInUse(const Situation& s) {
@@ -183,7 +189,8 @@ Detected AddressInUse(const Situation& s) {
       .note = IfAlreadyCorrected(s),
       .steps = {{.sentence = "find that process in etcd's network, often another etcd, and stop it",
                  .command = port.empty() ? "ss -ltnp" : fmt::format("ss -ltnp 'sport = :{}'", port),
-                 .action = Action::kLook}}};
+                 .action = Action::kLook}},
+      .is_only_logged = !s.configuration.is_port_taken};
 }
 
 Detected UnknownFailure(const Situation& s) {

@@ -39,7 +39,7 @@ std::vector<Row> MakeRows() {
       {"no-volume", NoVolume, "The data directory is not on a volume, or its volume is not mounted",
        "Correct the manifest, or mount the volume."},
       {"other-directory", OtherDirectory, "The node's etcd uses another data directory",
-       "Run `diagnose` on that directory."},
+       "Run `diagnose` on that directory. If a script starts etcd, the script shows which it is."},
       {"better-copy", BetterCopy, "Better data was set aside",
        "A directory such as `member.bak` has writes that the current data lacks. `diagnose` states "
        "both losses, and prints the commands that put it back. They delete nothing. Data that a "

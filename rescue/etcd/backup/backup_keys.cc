@@ -45,6 +45,7 @@ Result<etcd::KeyIndex> ReadBackupKeys(const Source& source, StoreObject& reading
   }
   etcd::KeyIndex index = std::move(builder).Finish(revision, base.compacted);
   index.auth = etcd::AuthStateOf(base.users);  // Delta snapshots have no users.
+  index.has_entry_for_each_write = base.revision() <= base.consistent_index + 1;
   return index;
 }
 

@@ -129,6 +129,12 @@ std::string Describe(const Moment& moment, std::int64_t now) {
                      : moment.by_file ? fmt::format("backup (file modified {})", date)
                                       : "backup of " + date;
   if (moment.revision > 0) text += fmt::format(", revision {}", moment.revision);
+  // An old snapshot may have been copied under a new name.
+  if (moment.renewed > 0 && moment.renewed < now &&
+      std::chrono::seconds(moment.at - moment.renewed) > 2 * kOneDay) {
+    return fmt::format("{}, but its last Kubernetes lease renewal is {} old", text,
+                       FormatAge(std::chrono::seconds(now - moment.renewed)));
+  }
   if (moment.at > 0 && moment.at <= now)
     text += AgeText(moment, std::chrono::seconds(now - moment.at));
   return text;

@@ -13,7 +13,8 @@ struct Moment {
   bool by_file = false;        // only the file's time says so: that of a copy may be later
   std::uint64_t revision = 0;  // 0: not known yet
   std::shared_ptr<const etcd::KeyIndex> keys = {};  // read only if there is a copy to compare with
-  std::string file = {};  // the snapshot, in the place that the operator has named
+  std::string file = {};     // the snapshot, in the place that the operator has named
+  std::int64_t renewed = 0;  // etcd::LastRenewal of a plain snapshot without deltas
 };
 
 // So that a backup is compared like any other copy (compare/parting.h).

@@ -92,14 +92,14 @@ Result<etcd::KeyMatch> MatchSnapshots(const bolt::Database& one, const bolt::Dat
   return oldest;
 }
 
-bool IsSeenToFork(const FileView& data, std::string_view path, const bolt::Database& snapshot) {
+Result<etcd::KeyMatch> MatchMember(const FileView& data, std::string_view path,
+                                   const bolt::Database& snapshot) {
   constexpr int kMaxAttempts = 20;
   Result<etcd::PinnedCommit> commit;
   const auto pin = [&] { return (commit = etcd::TryToPinCommit(data, path)) && commit->file; };
-  if (!etcd::RetryRead(pin, kMaxAttempts)) return false;
-  const auto own = bolt::Database::Open(*commit->file);
-  const auto match = own ? MatchSnapshots(*own, snapshot) : Fail(own.error());
-  return match && match->different;
+  if (!etcd::RetryRead(pin, kMaxAttempts)) return etcd::KeyMatch();
+  ASSIGN_OR_RETURN(const auto own, bolt::Database::Open(*commit->file));
+  return MatchSnapshots(own, snapshot);
 }
 
 }  // namespace rescue::backup

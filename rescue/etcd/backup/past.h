@@ -13,7 +13,12 @@ namespace rescue::backup {
 Result<etcd::KeyMatch> MatchSnapshots(const bolt::Database& one, const bolt::Database& other);
 
 // The same comparison for a database that etcd may be writing to. An error proves nothing.
-bool IsSeenToFork(const FileView& data, std::string_view path, const bolt::Database& snapshot);
+Result<etcd::KeyMatch> MatchMember(const FileView& data, std::string_view path,
+                                   const bolt::Database& snapshot);
+inline bool IsSeenToFork(const FileView& data, std::string_view path,
+                         const bolt::Database& snapshot) {
+  return MatchMember(data, path, snapshot).value_or(etcd::KeyMatch()).different.has_value();
+}
 
 // Whether two records of one revision are the same write. The lease does not count:
 // etcd-backup-restore leaves it out of what it restores, and so of what a compaction job makes.

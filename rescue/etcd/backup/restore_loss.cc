@@ -1,6 +1,7 @@
 #include "rescue/etcd/backup/restore_loss.h"
 
 #include "rescue/etcd/backup/backup_keys.h"
+#include "rescue/etcd/compare/copy_scale.h"
 #include "rescue/etcd/compare/read_keys.h"
 #include "rescue/etcd/compare/verdict.h"
 #include "rescue/etcd/inspect/identity.h"
@@ -158,7 +159,8 @@ Result<std::optional<etcd::Parting>> CompareWithBackup(const FileView& data,
                                                        const Source& source) {
   return ReadAll(data, [&](const FileView& files) -> Result<std::optional<etcd::Parting>> {
     etcd::Copy member = etcd::DescribeCopy(files, old, "this member");
-    member.keys = etcd::ReadKeys(files, old);
+    const std::shared_ptr<etcd::KeyIndex> keys = etcd::ReadKeys(files, old);
+    member.keys = keys;
     // Without a database, only a WAL that began with an empty cluster has all keys.
     if (!HasOwnDatabase(&old) && (!member.keys || member.keys->revision <= 1 || !old.log ||
                                   raftlog::BeganWithARestore(*old.log)))
@@ -167,6 +169,14 @@ Result<std::optional<etcd::Parting>> CompareWithBackup(const FileView& data,
     backup.revision = source.reached();
     if (!backup.keys) backup.keys = ReadKeys(source);
     RETURN_IF_ERROR(source.files->WasRead());
+    const etcd::Parting parting = etcd::FindParting(member, CopyOf(backup));
+    if (!keys || member.is_damaged() || !parting.has_common_past ||
+        !etcd::WasEverRestored(member, etcd::ScaleBeside(member, CopyOf(backup))) ||
+        etcd::JudgeLoss(parting.Reversed()).certainty != etcd::Certainty::kProven) {
+      return parting;
+    }
+    // Only the WAL shows whether the backup was made before that restore or after it.
+    keys->first_logged = etcd::FindFirstLoggedWrite(files, old, *keys);
     return etcd::FindParting(member, CopyOf(backup));
   });
 }

@@ -2,6 +2,7 @@
 
 #include "rescue/etcd/backup/archive.h"
 #include "rescue/etcd/bolt/database.h"
+#include "rescue/etcd/inspect/lease_renewal.h"
 #include "rescue/etcd/mvcc/key_record.h"
 
 namespace rescue::backup {
@@ -33,6 +34,8 @@ Status SetBase(const std::string& path, Source& source) {
   const auto database = bolt::Database::Open(*stored);
   const auto bounds = database ? etcd::ReadRevisionBounds(*database) : Fail(database.error());
   if (bounds) source.base_revision = bounds->latest;
+  if (bounds && source.deltas.empty())
+    source.moment.renewed = etcd::LastRenewal(*database).value_or(0);
   return {};
 }
 

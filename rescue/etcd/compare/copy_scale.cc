@@ -2,6 +2,7 @@
 
 #include <ranges>
 
+#include "rescue/etcd/compare/log_match.h"
 #include "rescue/etcd/mvcc/bump.h"
 
 namespace rescue::etcd {
@@ -96,6 +97,12 @@ bool HasOwnBump(const Copy& copy, const Copy& other) {
 }
 
 // A running member shows no bump, and a compaction removes the record of each bump but the last.
+bool WasEverRestored(const Copy& copy, const RevisionScale& scale) {
+  return copy.origin == LogOrigin::kRestore ||
+         (copy.origin == LogOrigin::kUnknown && LastEntryOf(copy) != 0 &&
+          scale.NumberOf(copy.revision) > LastEntryOf(copy) + 1);
+}
+
 bool MayHideBumpAfter(const Copy& copy, const RevisionScale& scale, std::uint64_t number) {
   return copy.is_running || std::ranges::any_of(copy.bumps, [&](const RevisionBump& bump) {
            return scale.NumberOf(bump.to) > number;

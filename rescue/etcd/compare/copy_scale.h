@@ -15,6 +15,9 @@ bool AreInOneUnit(const Copy& a, const Copy& b);
 // Whether `copy` has a bump that `other` has not taken part in.
 bool HasOwnBump(const Copy& copy, const Copy& other);
 
+// Whether a restore has started the copy's Raft indexes again. Otherwise each write has an entry.
+bool WasEverRestored(const Copy& copy, const RevisionScale& scale);
+
 // Whether some of the revisions after `number` may be a bump that the scale does not know.
 bool MayHideBumpAfter(const Copy& copy, const RevisionScale& scale, std::uint64_t number);
 

@@ -89,6 +89,9 @@ struct KeyIndex {
   std::vector<RevisionBump> gaps;   // GapFinder
 
   std::optional<AuthState> auth;  // unknown for a running member
+  // The oldest revision that is known to be in the copy's WAL (FindFirstLoggedWrite), or 0.
+  std::uint64_t first_logged = 0;
+  bool has_entry_for_each_write = false;  // Of a backup: its cluster was never restored.
 
   // A summary lists all keys only in its first shards. Elsewhere it leaves out the keys that were
   // last written at or before these revisions.

@@ -48,9 +48,12 @@ std::uint64_t Contradict(const MatchSide& own, KeyVersions writes, const MatchSi
                          KeyVersions theirs) {
   if (writes.empty()) return kNoRevision;
   std::uint64_t first = kNoRevision;
-  const bool is_absent =
-      theirs.empty() && KeyIndex::ShardOf(writes[0].key) < other.index.complete_shards;
-  if (is_absent && writes[0].is_live()) first = std::max(own.Created(writes[0]), other.compacted);
+  // A summary leaves out only old keys.
+  const std::uint64_t unlisted = std::max(other.index.objects_after, other.index.heartbeats_after);
+  const bool would_be_listed = KeyIndex::ShardOf(writes[0].key) < other.index.complete_shards ||
+                               own.Created(writes[0]) > other.scale.NumberOf(unlisted);
+  if (theirs.empty() && would_be_listed && writes[0].is_live())
+    first = std::max(own.Created(writes[0]), other.compacted);
   std::size_t at = 0;
   for (; at < theirs.size() && other.Modified(theirs[at]) > own.Modified(writes[0]); ++at) {
     first = std::min(first, ContradictByLater(own, writes[0], other, theirs[at]));

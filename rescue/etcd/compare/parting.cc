@@ -35,12 +35,7 @@ struct PairSide {
   std::uint64_t EntryAtRevision(std::uint64_t revision) const {
     return Excess(LastEntryOf(copy), Excess(applied, revision));
   }
-  // Each write takes an entry, unless a restore has started the indexes again.
-  bool was_ever_restored() const {
-    return copy.origin == LogOrigin::kRestore ||
-           (copy.origin == LogOrigin::kUnknown && LastEntryOf(copy) != 0 &&
-            applied > LastEntryOf(copy) + 1);
-  }
+  bool was_ever_restored() const { return WasEverRestored(copy, scale); }
 
   const Copy& copy;
   const RevisionScale scale;
@@ -217,12 +212,16 @@ class CopyPair {
            HaveCommonRecords() && begins_there(a_, b_) && begins_there(b_, a_);
   }
 
+  bool SharesLoggedWrite(const PairSide& own) const {
+    const std::uint64_t first = own.copy.keys ? own.copy.keys->first_logged : 0;
+    return logs_.proven != 0 || (own.copy.has_logged_writes && match_.shared >= own.applied) ||
+           (first != 0 && match_.agreed >= own.scale.NumberOf(first));
+  }
+
   // A restore looks like a member that lags, unless the two share an entry or a write from after it.
   bool MayBeRestore(const PairSide& own, const PairSide& other) const {
     const LogOrigin origin = own.copy.origin;
-    const bool is_continued =
-        logs_.proven != 0 || (own.copy.has_logged_writes && match_.shared >= own.applied);
-    if (is_continued || parting_.has_same_backup || origin == LogOrigin::kBootstrap ||
+    if (SharesLoggedWrite(own) || parting_.has_same_backup || origin == LogOrigin::kBootstrap ||
         origin == LogOrigin::kRepair || own.last <= 1 || own.copy.cluster_id == 0 ||
         other.copy.cluster_id == 0) {
       return false;
@@ -357,6 +356,7 @@ class CopyPair {
 
   void Complete(const PairSide& own, const PairSide& other, OwnPart& part) const {
     part.total_writes = own.last - 1;
+    part.shares_logged_write = SharesLoggedWrite(own);
     part.serves = own.copy.serves && !SkipsWrites(own.copy);
     part.is_overtaken = parting_.has_same_backup || (other.copy.serves && !own.copy.serves);
     part.has_same_leader = own.copy.serves && ServesInClusterOf(other.copy, own.copy);

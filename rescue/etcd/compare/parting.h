@@ -46,7 +46,8 @@ struct OwnPart {
   bool has_own_users = false;  // changes to users, roles or authentication
   // It has traces of a restore that the other copy is not known to continue. That only raises a question.
   bool may_be_restore = false;
-  bool is_restore = false;  // Our own record says that it has replaced the other copy.
+  bool is_restore = false;           // Our own record says that it has replaced the other copy.
+  bool shares_logged_write = false;  // The other copy has a write that is in this one's WAL.
   bool serves = false;
   bool has_same_leader = false;      // Both serve as members of one cluster.
   bool is_serving_majority = false;  // It is intact, and more members have its history.

@@ -295,7 +295,7 @@ KeysAndHash ReadKeysAndHash(const FileView& data, const Findings& findings,
                                                                                          : read;
 }
 
-void MarkUnloggedValues(const FileView& data, const Findings& findings, KeyIndex& index) {
+bool MarkUnloggedValues(const FileView& data, const Findings& findings, KeyIndex& index) {
   const auto mark_all = [&](bool is_unlogged) {
     for (std::vector<KeyVersion>& shard : index.shards) {
       for (KeyVersion& write : shard) write.is_unlogged = is_unlogged && write.is_live();
@@ -312,6 +312,19 @@ void MarkUnloggedValues(const FileView& data, const Findings& findings, KeyIndex
     });
   });
   if (!read) mark_all(false);
+  return read.has_value();
+}
+
+std::uint64_t FindFirstLoggedWrite(const FileView& data, const Findings& findings, KeyIndex index) {
+  if (!findings.log || !MarkUnloggedValues(data, findings, index)) return 0;
+  std::uint64_t first = 0;
+  for (const KeyVersion& write : index.shards | std::views::join) {
+    // A request whose guard has failed can have the value of a record that is older than the WAL.
+    const bool may_be_in_wal = write.modified + findings.log->entries.size() > index.revision;
+    if (!write.is_live() || write.is_unlogged || !may_be_in_wal) continue;
+    if (first == 0 || write.modified < first) first = write.modified;
+  }
+  return first;
 }
 
 void MarkSupersededWrites(const FileView& data, const Findings& findings, const Copy& cluster,

@@ -32,8 +32,11 @@ KeysAndHash ReadKeysAndHash(const FileView& data, const Findings& findings,
 AuthState AuthStateOf(const Users& users);
 
 // Sets KeyVersion::is_unlogged. The WAL has checksums, so it shows whether a record that differs
-// from another copy's was written or is corrupt.
-void MarkUnloggedValues(const FileView& data, const Findings& findings, KeyIndex& index);
+// from another copy's was written or is corrupt. Returns false if the WAL cannot be read.
+bool MarkUnloggedValues(const FileView& data, const Findings& findings, KeyIndex& index);
+
+// Returns the revision of the oldest current value that the WAL has written, or 0 if there is none.
+std::uint64_t FindFirstLoggedWrite(const FileView& data, const Findings& findings, KeyIndex index);
 
 // Sets KeyVersion::is_superseded in the member's keys. A member that has diverged still gets its
 // leader's requests, but may skip or reject them. The WAL is read again for those that have arrived

@@ -49,8 +49,14 @@ Result<std::int64_t> LastRenewal(const FileView& data, const Findings& findings)
   if (!findings.backend) return 0;
   ASSIGN_OR_RETURN(const auto file, data.Open(findings.backend_path));
   ASSIGN_OR_RETURN(const auto backend, bolt::Database::Open(*file));
-  ASSIGN_OR_RETURN(const auto bucket, backend.FindBucket(AsBytes(kKeyBucket)));
+  return LastRenewal(backend);
+}
+
+Result<std::int64_t> LastRenewal(const bolt::Database& database) {
+  ASSIGN_OR_RETURN(const auto bucket, database.FindBucket(AsBytes(kKeyBucket)));
   if (!bucket) return 0;
+  std::int64_t renewed = 0;
+  std::uint64_t bytes = 0;
   const auto walked = bucket->ForEachBack([&](ByteView key, ByteView value, bool) {
     bytes += value.size();
     const auto record = DecodeKeyRecord(key, value);

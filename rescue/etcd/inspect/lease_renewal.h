@@ -3,7 +3,7 @@
 // whenever it is started.
 #pragma once
 
-#include "rescue/common/base/file.h"
+#include "rescue/etcd/bolt/database.h"
 
 namespace rescue::etcd {
 
@@ -12,6 +12,9 @@ struct Findings;
 // Seconds since 1970; 0 where nothing tells. Of the newest entries and records only. `data` is what
 // the findings were made from. Fails only when something could not be read.
 Result<std::int64_t> LastRenewal(const FileView& data, const Findings& findings);
+
+// The same for a database alone, such as a snapshot.
+Result<std::int64_t> LastRenewal(const bolt::Database& database);
 
 // When a lease of Kubernetes' was renewed, by the value that was written; 0: it is none.
 std::int64_t RenewedAt(std::string_view key, ByteView value);

@@ -128,13 +128,21 @@ void SettleUnrelatedBackups(std::span<WayOut> ways) {
   });
   for (WayOut& way : ways) {
     if (!way.parting || way.is_related()) continue;
-    way.outweighs_member = way.outweighs_member && !std::exchange(is_taken, true);
-    if (!way.outweighs_member && (has_own || is_taken)) way.is_foreign = true;
+    const bool is_witness = way.lineage.has_lost_data() && !std::exchange(is_taken, true);
+    const bool is_in_doubt = way.lineage.is_in_doubt() && !is_taken;
+    way.outweighs_member = way.outweighs_member && is_witness;
+    if (!is_witness && !is_in_doubt && (has_own || is_taken)) way.is_foreign = true;
   }
   const bool is_outweighed = std::ranges::any_of(ways, &WayOut::outweighs_member);
+  const bool has_lost_data = std::ranges::any_of(
+      ways, [](const WayOut& way) { return way.lineage.has_lost_data() && !way.is_foreign; });
   for (WayOut& way : ways) {
-    if (is_outweighed && way.kind == WayOut::Kind::kRestore)
+    if (way.kind != WayOut::Kind::kRestore) continue;
+    if (is_outweighed) {
       way.is_superseded = !way.outweighs_member;
+    } else if (has_lost_data && !way.lineage.has_witness_more) {
+      way.is_superseded = true;
+    }
   }
 }
 
@@ -147,7 +155,7 @@ bool WayOut::lacks_saved_writes() const {
 
 bool WayOut::gives_up_objects() const {
   if (kind != Kind::kRestore || replays_wal() || outweighs_member) return false;
-  return is_superseded || is_foreign || facts.HasCause(LossCause::Kind::kUncompared) ||
+  return is_superseded || is_ruled_out() || facts.HasCause(LossCause::Kind::kUncompared) ||
          (!wrong && parting && IsProvenAhead(*parting) &&
           JudgeLoss(*parting).certainty != Certainty::kNone);
 }
@@ -165,7 +173,7 @@ std::vector<WayOut> RankWays(std::vector<WayOut> ways) {
   std::map<std::string, OwnPart> only_in_backups;
   for (const WayOut& way : ways) {
     const std::optional<Parting>& parting = way.parting;
-    if (!parting || way.is_foreign || !IsProvenAhead(parting->Reversed())) continue;
+    if (!parting || way.is_ruled_out() || !IsProvenAhead(parting->Reversed())) continue;
     if (!parting->has_only_wrong_values || parting->second.writes.at_least > 0)
       only_in_backups[way.source] = parting->second;
   }
@@ -187,7 +195,7 @@ std::vector<WayOut> RankWays(std::vector<WayOut> ways) {
   std::ranges::stable_sort(ways, {}, RankOfWay);
 
   const auto is_rival = [&](const WayOut& way) {
-    if (way.is_superseded || way.is_foreign) return false;
+    if (way.is_superseded || way.is_ruled_out()) return false;
     if (ways.front().outweighs_member && ways.front().loses_own_writes()) return true;
     if (way.is_other_history && only_in_backups.contains(way.source)) return true;
     return ways.front().is_unbounded && !way.is_unbounded;

@@ -5,6 +5,7 @@
 // them alike. So either this count bounds the loss of every way, or no way has a bound in objects.
 #pragma once
 
+#include "rescue/etcd/compare/lineage.h"
 #include "rescue/etcd/plan/facts.h"
 
 namespace rescue::etcd {
@@ -19,9 +20,10 @@ struct WayOut {
 
   // Of a restore:
   std::optional<Parting> parting = {};  // with the member first; absent if that has no keys
+  LineageVerdict lineage = {};          // of the member, with the backup as the witness
   bool is_other_history = false;
   bool is_foreign = false;  // The backup is another cluster's, so its keys are no loss.
-  // The member can start, but is a fork or a new cluster with fewer objects of its own than the backup.
+  // The member has lost data, and has since got fewer objects than it has lost.
   bool outweighs_member = false;
   bool is_superseded = false;        // by a later backup
   bool has_later_writes = false;     // The member's WAL adds every write after `keys`.
@@ -40,6 +42,8 @@ struct WayOut {
   bool lacks_saved_writes() const;
   // Whether a restore drops objects of the member, and was not weighed against a repair.
   bool gives_up_objects() const;
+  // Whether the backup's keys are no loss to this member.
+  bool is_ruled_out() const { return is_foreign || lineage.is_abandoned(); }
   bool is_related() const {
     return kind != Kind::kRestore || replays_wal() || (parting && parting->has_common_past);
   }

@@ -75,6 +75,7 @@ WayOut RestoreOfMore(std::string source, bool is_related) {
   parting.has_common_past = is_related;
   parting.second.writes = {80, 80};
   way.is_other_history = way.outweighs_member = !is_related;
+  way.lineage = {is_related ? Lineage::kWentBack : Lineage::kBeganAnew, /*has_witness_more=*/true};
   if (!is_related) parting.first.writes = {3, 3};
   way.facts.loss.writes = parting.first.writes.at_least;
   return way;
@@ -86,6 +87,24 @@ TEST_CASE("ABackupFromBeforeAWipeComesFirstUnlessAnotherContinuesTheMember") {
   const auto ways = RankWays({repair, RestoreOfMore("staging", false), RestoreOfMore("own", true)});
   CHECK((ways[0].source == "own" && ways[0].is_best && ways[2].is_foreign));
   CHECK(SummarizeLoss(ways[1]) == "80 writes that only own has");
+}
+
+TEST_CASE("ASmallerBackupFromBeforeAWipeIsStillALoss") {
+  WayOut earlier = RestoreOfMore("earlier", false);
+  earlier.outweighs_member = false;
+  WayOut later = RestoreOfMore("later", true);
+  later.parting->second.writes = {};
+  later.lineage = {Lineage::kContinues};
+  const auto ways = RankWays({{WayOut::Kind::kRepair, "", LosslessPlan().facts}, later, earlier});
+  CHECK((ways[0].kind == WayOut::Kind::kRepair && !ways[0].is_best));
+  CHECK(SummarizeLoss(ways[0]) == "80 writes that only earlier has");
+}
+
+TEST_CASE("TheHistoryThatARestoreHasAbandonedIsNoLoss") {
+  WayOut abandoned = RestoreOfMore("tuesday", true);
+  abandoned.lineage.lineage = Lineage::kRestored;
+  const auto ways = RankWays({{WayOut::Kind::kRepair, "", LosslessPlan().facts}, abandoned});
+  CHECK((ways[0].kind == WayOut::Kind::kRepair && ways[0].is_best));
 }
 
 TEST_CASE("TheKeysOfAnotherClustersBackupAreNoLoss") {

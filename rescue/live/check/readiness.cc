@@ -82,7 +82,8 @@ class LookAhead {
     if (!Has(Topic::kRoom)) LookAtRoom();
     if (options.disk) CheckSecret(*options.disk, ready_);
     ValueCheck values(target_, observed_, options.backup);
-    if (!options.backup.from.empty()) CheckBackup(options.backup, values, SaveStep(), ready_);
+    if (!options.backup.from.empty())
+      CheckBackup(options.backup, {target_, observed_, values, SaveStep()}, ready_);
     values.Report(ready_);
     LookAtLeftovers();
     if (!seen_.commands.leave_layer.empty()) ready_.notes.emplace_back(causes::kDataInLayer);
@@ -105,6 +106,8 @@ class LookAhead {
   void Praise(std::string text) { ready_.fine.push_back(std::move(text)); }
 
   Prose SaveStep() const {
+    // A snapshot of a member that has lost data would take the place of a better one.
+    if (ready_.diagnosis.has_better_copy()) return {};
     if (!seen_.commands.has_etcdctl) {
       return fmt::format("to save a snapshot, run: {} snapshot snapshot.db",
                          seen_.commands.etcdctl);

@@ -3,6 +3,8 @@
 #include <ctime>
 #include <ranges>
 
+#include "rescue/etcd/inspect/lease_renewal.h"
+#include "rescue/live/check/backup_lineage.h"
 #include "rescue/live/local/this_node.h"
 
 namespace rescue::check {
@@ -73,31 +75,49 @@ std::string FindNewerFailure(const session::OpenBackups& backups,
   return {};
 }
 
-Status CheckOpenBackups(const session::OpenBackups& backups, ValueCheck& values, const Prose& save,
-                        Readiness& readiness) {
+// A job whose snapshot fails may copy an old one under each day's name. Returns how far the backup's
+// Kubernetes leases are behind the member's, or 0 if that is unknown. An idle cluster renews none.
+std::int64_t LagOfData(const session::OpenBackups& backups, const report::BackupListing& listing,
+                       const etcd::Findings& member) {
+  if (member.last_renewed == 0 || (listing.survey && !listing.survey->chain->deltas.empty()))
+    return 0;
+  const auto file = backup::OpenFull(backups.files(), RestorablePath(backups, listing));
+  const auto database = file ? bolt::Database::Open(**file) : Fail(file.error());
+  const std::int64_t renewed = database ? etcd::LastRenewal(*database).value_or(0) : 0;
+  return renewed == 0 ? 0 : member.last_renewed - renewed;
+}
+
+// `history` is what the backups have shown about the member.
+Status CheckRestorable(const session::OpenBackups& backups, const report::BackupListing& listing,
+                       const BackupHistory& history, const BackupCheck& check,
+                       Readiness& readiness) {
+  const Prose& save = check.save;
   const auto concern = [&](std::string text, Prose fix) {
     readiness.concerns.push_back({Topic::kBackup, std::move(text), std::move(fix)});
     return Status();
   };
-  ASSIGN_OR_RETURN(const auto listing, session::ListBackups(backups, /*read=*/true));
   if (listing.newest.revision == 0) {
     if (!listing.obstacle) return concern("no restorable backup was found", save);
     const Error& obstacle = *listing.obstacle;
     if (obstacle.code == "backup-unfinished" || obstacle.code == "packed") return Fail(obstacle);
-    return concern(
-        obstacle.message,
-        obstacle.code == "several-clusters"
-            ? "move the backups that are not of this cluster's current history to another directory"
-            : save);
+    return concern(obstacle.message,
+                   obstacle.code == "several-clusters" && !save.empty()
+                       ? "give each cluster a directory of its own for its backups"
+                       : save);
   }
   const std::int64_t now = std::time(nullptr);
   readiness.backup_revision = listing.newest.revision;
   readiness.backup_made = TimeOfRestorable(backups, listing, now);
-  const std::string reach =
-      fmt::format("revision {} of {}", fmt::group_digits(readiness.backup_revision),
-                  fmt::group_digits(readiness.revision));
-  ASSIGN_OR_RETURN(const bool is_same_history, values.CompareBackups(backups, listing));
-  if (!is_same_history) {
+  const std::int64_t lag = LagOfData(backups, listing, *check.observed.findings);
+  const bool is_copied =
+      lag > kSecondsPerHour &&
+      (readiness.backup_made == 0 || now - lag < readiness.backup_made - kSecondsPerHour);
+  if (is_copied) readiness.backup_made = now - lag;
+  std::string reach = fmt::format("revision {}", fmt::group_digits(readiness.backup_revision));
+  if (readiness.backup_revision <= readiness.revision)
+    reach += fmt::format(" of {}", fmt::group_digits(readiness.revision));
+  ASSIGN_OR_RETURN(const bool is_same_history, check.values.CompareBackups(backups, listing));
+  if (!is_same_history && (!history.has_abandoned || history.has_stranger)) {
     return concern(
         "the newest backup is from another cluster, or from a history that was discarded by an "
         "earlier restore",
@@ -113,15 +133,38 @@ Status CheckOpenBackups(const session::OpenBackups& backups, ValueCheck& values,
         "the backup's age is unknown; put a date such as 2026-11-21 into its name");
   } else if (const std::int64_t age = now - readiness.backup_made; age > kMaxBackupAge) {
     const bool is_days = age >= 2 * kSecondsPerDay;
-    return concern(fmt::format("the newest backup is {} {} old ({}), so newer writes would be lost "
-                               "if the disks failed",
-                               age / (is_days ? kSecondsPerDay : kSecondsPerHour),
-                               is_days ? "days" : "hours", reach),
-                   save);
+    return concern(
+        fmt::format("{}the newest backup is {} {} old ({}), so newer writes would be lost "
+                    "if the disks failed",
+                    is_copied ? "by its Kubernetes leases, the data in " : "",
+                    age / (is_days ? kSecondsPerDay : kSecondsPerHour), is_days ? "days" : "hours",
+                    reach),
+        save);
   }
   if (listing.obstacle) return Fail(*listing.obstacle);
   readiness.fine.push_back("backup up to " + reach);
   return {};
+}
+
+Status CheckPlace(const session::BackupOptions& options, const BackupCheck& check,
+                  Readiness& readiness) {
+  ASSIGN_OR_RETURN(auto backups, session::OpenBackups::Open(options, live::ThisNode()));
+  ASSIGN_OR_RETURN(const auto listing, session::ListBackups(backups, /*read=*/true));
+  const BackupHistory history =
+      CheckLineage(check.target, check.observed, options, backups, listing, readiness);
+  // Any other advice about the backups would make them take the place of the one that matters.
+  if (history.is_member_suspect) return backups.Close();
+  if (!history.newest_own.empty()) {
+    RETURN_IF_ERROR(backups.Close());
+    readiness.notes.push_back(
+        fmt::format("{} has backups of several histories, so a restore must name its file",
+                    Printable(options.from, 400)));
+    session::BackupOptions own = options;
+    own.from = history.newest_own;
+    return CheckPlace(own, check, readiness);
+  }
+  RETURN_IF_ERROR(CheckRestorable(backups, listing, history, check, readiness));
+  return backups.Close();
 }
 
 }  // namespace
@@ -136,14 +179,9 @@ std::int64_t BackupTime(std::int64_t named, std::int64_t modified, std::int64_t 
   return std::min(last, std::max(named, now));
 }
 
-void CheckBackup(const session::BackupOptions& options, ValueCheck& values, const Prose& save,
+void CheckBackup(const session::BackupOptions& options, const BackupCheck& check,
                  Readiness& readiness) {
-  const auto check = [&]() -> Status {
-    ASSIGN_OR_RETURN(auto backups, session::OpenBackups::Open(options, live::ThisNode()));
-    RETURN_IF_ERROR(CheckOpenBackups(backups, values, save, readiness));
-    return backups.Close();
-  };
-  const Status checked = check();
+  const Status checked = CheckPlace(options, check, readiness);
   if (!checked && checked.error().code == "backup-unfinished") {
     readiness.notes.push_back(checked.error().message + ", so it was not checked");
   } else if (!checked) {

@@ -12,8 +12,15 @@ namespace rescue::check {
 // if it fits the name. Otherwise the file is a copy, and a day stands for its end.
 std::int64_t BackupTime(std::int64_t named, std::int64_t modified, std::int64_t now);
 
-// Adds the backup's figures and concerns to `readiness`. `save` tells how to make a new backup.
-void CheckBackup(const session::BackupOptions& options, ValueCheck& values, const Prose& save,
+struct BackupCheck {
+  const datadir::Target& target;
+  const observe::Observed& observed;  // with findings
+  ValueCheck& values;
+  Prose save;  // how to make a new backup; empty if none should be made
+};
+
+// Adds the backup's figures and concerns to `readiness`.
+void CheckBackup(const session::BackupOptions& options, const BackupCheck& check,
                  Readiness& readiness);
 
 }  // namespace rescue::check

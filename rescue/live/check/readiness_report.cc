@@ -16,6 +16,7 @@ constexpr std::size_t kMaxFixLines = 20;
 constexpr std::pair<std::string_view, Topic> kTopicOfCause[] = {
     {"data-unreadable", Topic::kData},
     {"files-deleted", Topic::kData},
+    {"better-copy", Topic::kData},
     {"unfinished-repair", Topic::kData},
     {"member-emptied", Topic::kData},
     {"no-data", Topic::kData},
@@ -88,6 +89,8 @@ std::vector<report::AnswerLine> Answer(const Readiness& readiness) {
                    concerns.empty() ? "."
                    : would_lose     ? " without data loss:"
                                     : ", but:")}};
+  if (readiness.has_lost_data)
+    lines.front().text = readiness.member + " lacks data that a backup still has:";
   if (readiness.is_secret_only) {
     lines.front().text = "This machine has no etcd, so only the disk's secret was checked.";
   }

@@ -39,6 +39,7 @@ struct Readiness {
   causes::Diagnosis diagnosis;
   std::optional<Error> error;   // why the data could not be read
   bool is_secret_only = false;  // the machine has no etcd, so there is no diagnosis
+  bool has_lost_data = false;   // as a backup shows
   std::vector<Concern> concerns;
   std::vector<std::string> notes;    // They do not change the exit code.
   std::vector<std::string> fine;     // a few words each

@@ -161,6 +161,24 @@ void ProbeInto(const datadir::Target& target, std::vector<Member> members, bool 
   survey.others.pop_back();
 }
 
+// A former member matters only as part of a second cluster.
+void DropQuietMembers(const std::vector<Member>& former, MemberSurvey& survey,
+                      std::vector<Member>& members) {
+  const auto is_quiet = [&](const Member& member) {
+    return FindByAddress(former, member) &&
+           std::ranges::none_of(survey.others, [&](const Peer& it) {
+             return it.has_leader.is_yes() && FindByAddress(it.members, member);
+           });
+  };
+  std::erase_if(members, is_quiet);
+  for (std::vector<Peer>* peers : {&survey.others, &survey.skipped}) {
+    std::vector<Peer> kept;
+    std::ranges::copy_if(*peers, std::back_inserter(kept),
+                         [&](const Peer& peer) { return !is_quiet(peer.member); });
+    *peers = std::move(kept);
+  }
+}
+
 }  // namespace
 
 MemberSurvey SurveyMembers(const datadir::Target& target, const etcd::Findings* findings,
@@ -187,9 +205,11 @@ MemberSurvey SurveyMembers(const datadir::Target& target, const etcd::Findings* 
   // The two sources are judged separately: the data may be a copy from another cluster, and the
   // node may have a new address.
   // K3s writes its configuration into the data directory, so that always belongs to this data.
+  // So does that of an etcd which runs on data that no longer lists its member.
+  const bool is_own_data = target.places.host.kind->checks_own_address ||
+                           (options.includes_local && stored.self.peer_urls.empty());
   const bool is_configured_here =
-      listed.is_others_data ||
-      (target.places.host.kind->checks_own_address && !configured.self.peer_urls.empty());
+      listed.is_others_data || (is_own_data && !configured.self.peer_urls.empty());
   const std::string stored_skipped =
       stored.others.empty()
           ? ""
@@ -220,11 +240,6 @@ MemberSurvey SurveyMembers(const datadir::Target& target, const etcd::Findings* 
     survey.skipped.push_back({.member = member, .problem = stored_skipped});
   }
 
-  if (!options.former_members.empty() && why_not(OwnUrls(stored)).empty()) {
-    std::ranges::copy_if(options.former_members, std::back_inserter(members),
-                         [known = members](const Member& it) { return !FindByAddress(known, it); });
-  }
-
   const std::vector<Peer> endpoints = may_ask ? AskEndpoints(target) : std::vector<Peer>();
   std::vector<Peer> informants = endpoints;
   if (may_ask && stored.others.empty() && target.node && !target.is_copy()) {
@@ -234,6 +249,10 @@ MemberSurvey SurveyMembers(const datadir::Target& target, const etcd::Findings* 
   TakeOwnEntry(informants, survey.self);
   const std::vector<Member> own = {survey.self, configured.self};
   AddListedMembers(informants, own, survey.cluster_id, members);
+  // The operator has named these, so they count whatever their cluster is.
+  const std::vector<Peer> named(informants.begin(), informants.begin() + std::ssize(endpoints));
+  AddListedMembers(named, own, /*cluster_id=*/0, members);
+  for (const Peer& peer : endpoints) survey.named_clusters.push_back(peer.cluster_id);
   const auto has_failed = [](const Peer& peer) {
     return peer.members.empty() && peer.contact != Contact::kAnswered;
   };
@@ -254,6 +273,13 @@ MemberSurvey SurveyMembers(const datadir::Target& target, const etcd::Findings* 
       AddListedMembers(peers, own, survey.cluster_id, members);
     }
   }
+  std::vector<Member> former;
+  if (!options.former_members.empty() && why_not(OwnUrls(stored)).empty()) {
+    std::ranges::copy_if(options.former_members, std::back_inserter(former), [&](const Member& it) {
+      return !FindByAddress(members, it) && !FindByAddress(own, it);
+    });
+    std::ranges::copy(former, std::back_inserter(members));
+  }
   const bool includes_local = options.includes_local && may_ask;
   const auto probe = [&] {
     ProbeInto(target, members, includes_local, survey);
@@ -265,6 +291,7 @@ MemberSurvey SurveyMembers(const datadir::Target& target, const etcd::Findings* 
   std::ranges::copy(moved, std::back_inserter(accounted_for));
   if (AddListedMembers(survey.others, accounted_for, survey.cluster_id, members)) probe();
   AddFormerAddresses(moved, survey.others);
+  if (!options.lists_all_former_members) DropQuietMembers(former, survey, members);
   const auto is_here = [&](const Member& member) {
     return HasOwnAddress(target, member.peer_urls);
   };

@@ -18,9 +18,10 @@ struct MemberSurvey {
   std::vector<Peer> others;
   // They were probed from another address than the member's, so a firewall may treat it differently.
   bool is_from_elsewhere = false;
-  std::vector<Peer> skipped;     // not probed, for the reason in Peer::problem
-  bool is_dns_down = false;      // as in causes::Observations
-  std::string endpoint_problem;  // likewise
+  std::vector<Peer> skipped;                  // not probed, for the reason in Peer::problem
+  bool is_dns_down = false;                   // as in causes::Observations
+  std::string endpoint_problem;               // likewise
+  std::vector<std::uint64_t> named_clusters;  // the IDs of those that respond at --endpoints
 };
 
 struct SurveyOptions {
@@ -35,6 +36,8 @@ struct SurveyOptions {
   raftlog::Member logged_self = {};
   // Members that a rescue has removed, and that may have returned since.
   std::vector<raftlog::Member> former_members = {};
+  // Otherwise a former member is left out of the survey unless it has a leader.
+  bool lists_all_former_members = false;
 };
 
 // `findings` is null if the data directory has no member/.

@@ -118,8 +118,11 @@ void TakeSurvey(const MemberSurvey& survey, bool is_outside, causes::Observation
   seen.endpoint_problem = survey.endpoint_problem;
   seen.others.clear();
   for (const auto* peers : {&survey.others, &survey.skipped}) {
-    for (const Peer& peer : *peers)
+    for (const Peer& peer : *peers) {
       seen.others.push_back(StateOf(peer, is_outside, survey.is_from_elsewhere));
+      seen.others.back().is_named =
+          peer.cluster_id != 0 && compat::Contains(survey.named_clusters, peer.cluster_id);
+    }
   }
 }
 

@@ -14,6 +14,7 @@
 #include "rescue/live/local/logged_urls.h"
 #include "rescue/live/local/rejoin_site.h"
 #include "rescue/live/local/tls_files.h"
+#include "rescue/live/network/message.h"
 #include "rescue/live/network/sockets.h"
 #include "rescue/repair/datadir/rejoin_marker.h"
 #include "rescue/repair/observe/member_data.h"
@@ -66,14 +67,26 @@ void AddInventory(const datadir::Target& target, causes::Observations& seen) {
   if (inventory.elsewhere) search.missing = inventory.elsewhere->message;
 }
 
-// A member without a peer URL was only assumed for a backup, and is not counted.
-std::size_t CountPeersBeforeRescue(const Observation& observation) {
+// A member without a peer URL was only assumed for a backup, and is left out.
+std::vector<raftlog::Member> FindRemovedMembers(const Observation& observation) {
   const datadir::Target& target = observation.target;
-  if (!target.journal.files) return 0;
-  const auto removed = session::MissingBefore(target.journal, observation.findings);
-  if (!removed) return 0;
-  return static_cast<std::size_t>(std::ranges::count_if(
-      *removed, [](const raftlog::Member& member) { return !member.peer_urls.empty(); }));
+  if (!target.journal.files || !observation.has_data() || observation.options.is_for_apply)
+    return {};
+  auto removed = session::MissingBefore(target.journal, observation.findings)
+                     .value_or(std::vector<raftlog::Member>());
+  std::erase_if(removed, [](const raftlog::Member& member) { return member.peer_urls.empty(); });
+  return removed;
+}
+
+bool IsPortTaken(const node::Manifest& etcd) {
+  const auto is_taken = [](const std::vector<std::string>& urls, unsigned usual_port) {
+    if (urls.empty()) return host::IsListenedTo(usual_port);
+    return std::ranges::any_of(urls, [](const std::string& url) {
+      const http::Server server = http::Server::Of(url);
+      return host::IsListenedTo(static_cast<unsigned>(http::NumberIn(server.port)), server.host);
+    });
+  };
+  return is_taken(etcd.listen_client_urls, 2379) || is_taken(etcd.listen_peer_urls, 2380);
 }
 
 }  // namespace
@@ -118,6 +131,8 @@ void NodeSource::ProbeOnce(Observation& observation) {
   const bool has_data = observation.has_data();
   const bool is_running = process_.observed.is_running;
   const bool is_outside = process_.id != 0 && !host::SharesNetworkWith(process_.id);
+  const std::vector<raftlog::Member> removed =
+      seen.data.can_undo ? seen.data.removed_by_rescue : FindRemovedMembers(observation);
   if (!has_old_survey_ || is_running || seen.data.can_undo) {
     survey_ = SurveyMembers(observation.target, has_data ? observation.findings : nullptr,
                             {.name = options.name,
@@ -126,13 +141,14 @@ void NodeSource::ProbeOnce(Observation& observation) {
                              .logged_urls = FindLoggedCallers(log_),
                              .logged_cluster = FindLoggedCluster(log_),
                              .logged_self = FindLoggedSelf(log_),
-                             .former_members = seen.data.removed_by_rescue});
+                             .former_members = removed,
+                             .lists_all_former_members = seen.data.can_undo});
     is_surveyed_ = true;
   }
   if (has_data) {
     seen.data.cluster_id = survey_.cluster_id;
     seen.data.is_removed = survey_.is_removed;
-    if (is_running) seen.data.peers_before_rescue = CountPeersBeforeRescue(observation);
+    if (is_running) seen.data.peers_before_rescue = removed.size();
   }
   TakeSurvey(survey_, is_outside, seen);
   if (!survey_.local && is_running) {
@@ -153,6 +169,9 @@ void NodeSource::CompleteConfiguration(Observation& observation) {
   causes::Configuration& configuration = observation.seen.configuration;
   if (observation.target.manifest() != nullptr && !process_.observed.is_running) {
     configuration.foreign_address = FindForeignAddress(observation.target);
+  }
+  if (observation.target.manifest() != nullptr && observation.seen.self.reach < Reach::kAlive) {
+    configuration.is_port_taken = IsPortTaken(*observation.target.manifest());
   }
   if (configuration.version == 0) configuration.version = log_.version;
   for (const std::string& url : FindExpectedOwnUrl(log_)) {

@@ -28,27 +28,6 @@ unsigned PortOf(const std::string& place) {
   return static_cast<unsigned>(std::strtoul(&place[place.rfind(':') + 1], nullptr, 16));
 }
 
-// "sl local rem st tx:rx tr:when retrnsmt uid timeout inode", proc_pid_net(5).
-std::vector<Socket> ReadSockets(std::string_view process, const std::set<std::string>* only) {
-  constexpr std::string_view kEstablished = "01";
-  constexpr std::string_view kListening = "0A";
-  std::vector<Socket> found;
-  for (const char* table : {"tcp", "tcp6"}) {
-    std::ifstream file(fmt::format("/proc/{}/net/{}", process, table));
-    std::string line;
-    std::getline(file, line);  // names of the columns
-    while (std::getline(file, line)) {
-      const auto word = WordsOf(line);
-      if (word.size() < 10) continue;
-      if (word[3] != kEstablished && word[3] != kListening) continue;
-      if (only != nullptr && !only->contains(word[9])) continue;
-      found.push_back({word[3] == kListening ? Socket::State::kListens : Socket::State::kConnected,
-                       PortOf(word[1]), PortOf(word[2])});
-    }
-  }
-  return found;
-}
-
 // /proc/net/tcp prints an address as 32-bit words in this machine's byte order.
 std::string HostOf(const std::string& place) {
   constexpr std::size_t kWordDigits = 8;
@@ -64,6 +43,27 @@ std::string HostOf(const std::string& place) {
   (void)::inet_ntop(words == 1 || is_mapped ? AF_INET : AF_INET6, &address[is_mapped ? 3 : 0],
                     text.data(), text.size());
   return text.data();
+}
+
+// "sl local rem st tx:rx tr:when retrnsmt uid timeout inode", proc_pid_net(5).
+std::vector<Socket> ReadSockets(std::string_view process, const std::set<std::string>* only) {
+  constexpr std::string_view kEstablished = "01";
+  constexpr std::string_view kListening = "0A";
+  std::vector<Socket> found;
+  for (const char* table : {"tcp", "tcp6"}) {
+    std::ifstream file(fmt::format("/proc/{}/net/{}", process, table));
+    std::string line;
+    std::getline(file, line);  // names of the columns
+    while (std::getline(file, line)) {
+      const auto word = WordsOf(line);
+      if (word.size() < 10) continue;
+      if (word[3] != kEstablished && word[3] != kListening) continue;
+      if (only != nullptr && !only->contains(word[9])) continue;
+      found.push_back({word[3] == kListening ? Socket::State::kListens : Socket::State::kConnected,
+                       PortOf(word[1]), PortOf(word[2]), HostOf(word[1])});
+    }
+  }
+  return found;
 }
 
 std::optional<IpAddress> AddressOf(const sockaddr* address) {
@@ -122,9 +122,14 @@ std::vector<UnixSocket> UnixSocketsOf(pid_t process) {
   return found;
 }
 
-bool IsListenedTo(unsigned port) {
+bool IsListenedTo(unsigned port, const std::string& host) {
+  const auto is_specific = [](const std::string& text) {
+    return ParseIpAddress(text) && text != "0.0.0.0" && text != "::";
+  };
   return std::ranges::any_of(ReadSockets("thread-self", nullptr), [&](const Socket& socket) {
-    return socket.state == Socket::State::kListens && socket.own_port == port;
+    return socket.state == Socket::State::kListens && socket.own_port == port &&
+           (!is_specific(host) || !is_specific(socket.own_host) ||
+            ParseIpAddress(host) == ParseIpAddress(socket.own_host));
   });
 }
 

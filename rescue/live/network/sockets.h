@@ -21,6 +21,7 @@ struct Socket {
   enum class State { kConnected, kListens } state = State::kConnected;
   unsigned own_port = 0;
   unsigned peer_port = 0;
+  std::string own_host = {};
 };
 std::vector<Socket> TcpSocketsOf(pid_t process);
 struct UnixSocket {
@@ -29,8 +30,9 @@ struct UnixSocket {
 };
 // Returns those that have a path, except connections whose other end is closed.
 std::vector<UnixSocket> UnixSocketsOf(pid_t process);
-// Whether anybody on this machine waits for connections on this port.
-bool IsListenedTo(unsigned port);
+// Whether anybody on this machine waits for connections on this port. If `host` is an IP address,
+// a listener on another address does not count.
+bool IsListenedTo(unsigned port, const std::string& host = {});
 // Returns the addresses of other machines that are connected to this port, or were a moment ago.
 std::vector<std::string> RemoteHostsAt(unsigned port);
 

@@ -39,6 +39,7 @@ TEST_CASE("AConnectionIsSeenWithItsOtherEnd") {
   REQUIRE(::connect(client.get(), address, size) == 0);
   CHECK(count(Socket::State::kConnected) == 1);
   CHECK(IsListenedTo(port));
+  CHECK((IsListenedTo(port, "127.0.0.1") && !IsListenedTo(port, "127.0.0.9")));
   CHECK(!IsListenedTo(0));
 }
 

@@ -137,15 +137,15 @@ const etcd::WayOut* Examined::FindWay(const session::Source& source) const {
   return found == ways.end() ? nullptr : &*found;
 }
 
+bool Examined::needs_name() const {
+  const auto has_name = [](const raftlog::Member& other) { return !other.name.empty(); };
+  return !proposal && look.advice && etcd::JudgeRepair(*look.advice).is_possible.is_unknown() &&
+         std::ranges::any_of(others, has_name);
+}
+
 bool Examined::has_better_backup() const {
   const etcd::WayOut* const own = FindWay({});
-  // A restore gives the member a new ID, so a backup that lists this one was made after it.
-  return own != nullptr && !own->is_best &&
-         std::ranges::any_of(backups, [&](const FoundBackup& backup) {
-           return own->only_in_backups.contains(backup.From(place.disk)) &&
-                  (!data.replaced_cluster ||
-                   compat::Contains(backup.members, member.id, &raftlog::Member::id));
-         });
+  return own != nullptr && !own->is_best && !own->only_in_backups.empty();
 }
 
 BackupList ListBackups(const Examined& examined, const std::vector<FoundBackup>& attached) {

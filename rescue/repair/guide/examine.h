@@ -68,6 +68,8 @@ struct Examined : session::MemberCopy {
   bool is_intact() const {
     return data.damage.empty() && (!look.disk || look.disk->preparation.corrupt.empty());
   }
+  // It can be repaired once the operator has said which member it is.
+  bool needs_name() const;
   bool has_data() const { return data.usable(); }
   // What an undo would roll back; null if there is nothing, or etcd runs on the data.
   const edit::JournalInfo* last_rescue() const;
@@ -76,7 +78,7 @@ struct Examined : session::MemberCopy {
   bool IsStranger(const FoundBackup& backup) const {
     return session::AreStrangers(known_to_node, backup.members);
   }
-  // Its own data lacks writes of a backup, and no recorded restore explains that.
+  // Its own data lacks writes of a backup, and no restore explains that.
   bool has_better_backup() const;
   bool restores_better_backup() const {
     return proposal && proposal->outcome.backup && has_better_backup();

@@ -259,7 +259,23 @@ CostOfStart WeighStart(const Situation& situation) {
       chosen.has_better_backup() ||
       (!are_disks_given_up && !(cost.lost.empty() && UnreadDisks(situation).empty()));
   std::ranges::move(LossesInBackups(chosen, {}), std::back_inserter(cost.lost));
+  for (const std::size_t i : assessment.cluster) {
+    const auto& diagnosis = situation.examined[i].look.diagnosis;
+    if (!diagnosis || !diagnosis->has_better_copy()) continue;
+    cost.lost.push_back("the better data that was set aside on " +
+                        situation.examined[i].place.Name());
+    cost.needs_consent = true;
+  }
   return cost;
+}
+
+std::string DescribeBetterCopy(const Situation& situation) {
+  for (const etcd::WayOut& way : situation.chosen().ways) {
+    if (way.is_foreign || !way.lineage.has_lost_data()) continue;
+    return fmt::format("{}; {}", etcd::Describe(way.lineage, "this member"),
+                       etcd::DescribeWitness(*way.parting, Printable(way.source)));
+  }
+  return "another disk, a directory or a backup may have data that this member lacks";
 }
 
 // The disks come first, so that no backup changes what their members are called.

@@ -78,6 +78,8 @@ struct CostOfStart : etcd::Cost {
 };
 // For kStartMajority and kNothingToDo.
 CostOfStart WeighStart(const Situation& situation);
+// Says in one clause why that start needs consent.
+std::string DescribeBetterCopy(const Situation& situation);
 
 // The names that the disks, their nodes, the backups and the plan know, for ShortNames.
 std::vector<std::set<std::string>> NamesByCluster(const Situation& situation,

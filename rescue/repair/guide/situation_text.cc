@@ -252,7 +252,26 @@ void WarnOfUnpreparedDisks(const Situation& situation, Description& description)
 
 // ---- one function for each verdict ----
 
+// Shows what the backups say about the member's history, whichever way is proposed.
+void SayLineage(const Examined& chosen, Description& description) {
+  const auto is_telling = [](const etcd::WayOut& way) {
+    const etcd::LineageVerdict& verdict = way.lineage;
+    return verdict.is_abandoned() ||
+           (!way.is_foreign && (verdict.has_lost_data() || verdict.is_in_doubt()));
+  };
+  const auto way = std::ranges::find_if(chosen.ways, is_telling);
+  if (way == chosen.ways.end()) return;
+  const bool is_abandoned = way->lineage.is_abandoned();
+  description.Say(
+      fmt::format("{}. {} {}.", Capitalized(etcd::Describe(way->lineage, "this member")),
+                  Printable(way->source),
+                  is_abandoned ? "has that history, and is not used" : "has more"),
+      is_abandoned ? Style::kPlain : Style::kWarn);
+  if (!is_abandoned) description.Say("If that was meant, go on without this backup.");
+}
+
 void SayMajority(const Situation& situation, Description& description) {
+  SayLineage(situation.chosen(), description);
   SayQuorum(situation, description);
   description.notice = BootLinesOfQuorum(situation);
   if (IsMajorityUnsafeToBoot(situation)) {
@@ -278,7 +297,7 @@ void SayWhyThisSource(const Examined& chosen, Description& description) {
       chosen.FindWay(session::Source::Restore(best.From(chosen.place.disk)));
   if (chosen.IsStranger(best)) {
     description.Say(name + " is not used: this node knows none of its members.");
-  } else if (way != nullptr && way->is_foreign) {
+  } else if (way != nullptr && way->is_foreign && !way->lineage.is_abandoned()) {
     description.Say(name + " is not used: it has no common past with this member.");
   } else if (!proposal.outcome.plan->facts.loss.none()) {
     description.Say(name + " is not used: it could not be shown to reduce the loss.");
@@ -292,6 +311,7 @@ void SayRepair(const Situation& situation, Description& description) {
   description.Say(has_own_fault ? cause->summary : DescribeQuorum(situation), Style::kStrong);
   if (const auto& disk = situation.chosen().proposal->outcome.disk; disk && disk->preparation.full)
     description.Say(Capitalized(report::Describe(*disk->preparation.full)) + ".", Style::kWarn);
+  SayLineage(situation.chosen(), description);
   SayWhyThisSource(situation.chosen(), description);
   const causes::ApplyPermit& permit = situation.chosen().proposal->outcome.members;
   if (permit.is_member_running) description.Say(Capitalized(permit.warning) + ".", Style::kWarn);
@@ -303,6 +323,7 @@ void SayNothingToDo(const Situation& situation, Description& description) {
   const session::Outcome& outcome = chosen.proposal->outcome;
   const causes::Cause* const cause = FindCause(chosen);
   if (cause != nullptr) description.Say(cause->summary, Style::kStrong);
+  SayLineage(chosen, description);
   SayStart(situation,
            causes::NameOf(outcome.plan->cluster.survivor) + " is already a single-member cluster" +
                (WeighStart(situation).needs_consent ? ", but it may not have the best data."
@@ -331,6 +352,7 @@ void SayNoRepair(const Situation& situation, Description& description) {
   const causes::Cause* const cause = FindCause(chosen);
   const bool serves = chosen.look.diagnosis && chosen.look.diagnosis->serves;
   if (cause != nullptr) description.Say(cause->summary, Style::kStrong);
+  if (chosen.needs_name()) return;
   if (cause != nullptr && !chosen.place.is_disk()) {
     if (!serves) description.Say(ErrorLines(chosen.status.error()).front());
     SayCure(*cause, description);
@@ -385,6 +407,7 @@ Description DescribeSituation(const Situation& situation) {
       verdict == Verdict::kStartMajority || verdict == Verdict::kNothingToDo;
   for (const RefusedWay& way : ListRefusedWays(situation)) {
     if (needs_no_repair && !NeedsMasterSecret(situation)) break;
+    if (way.source.is_own_data() && situation.chosen().needs_name()) continue;
     description.Say(DescribeRefusal(way), Style::kWarn);
   }
   if (needs_no_repair && WeighStart(situation).needs_consent) {

@@ -53,6 +53,7 @@ void CheckConfiguration(Observation& observation, const node::Resolver& resolve)
   configuration.has_default_directory =
       !layout.etcd || layout.etcd->data_dir.empty() ||
       LastName(layout.etcd->data_dir) == node::UsualDirectory(*layout.etcd);
+  configuration.is_directory_guessed = layout.is_guessed;
   if (!layout.etcd) return;
   const node::Manifest& etcd = *layout.etcd;
   configuration.settings_file = etcd.settings_file;

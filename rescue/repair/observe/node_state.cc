@@ -162,7 +162,6 @@ causes::PathProblem FindClosedParent(const datadir::Target& target, const node::
   // With DynamicUser, systemd gives the service its own view of this directory.
   if (data.starts_with("/host/") || data.starts_with("/var/lib/private/")) return {};
   struct stat status{};
-  bool must_create = ::stat(data.c_str(), &status) != 0 && errno == ENOENT;
   causes::PathProblem problem;
   std::vector<std::string> commands;
   for (std::string path = data; path.size() > 1;) {
@@ -170,13 +169,10 @@ causes::PathProblem FindClosedParent(const datadir::Target& target, const node::
     if (::stat(path.c_str(), &status) != 0) continue;
     const bool is_owner = status.st_uid == user.uid;
     const unsigned bits = status.st_mode >> (is_owner ? 6 : status.st_gid == user.gid ? 3 : 0);
-    const bool cannot_create = std::exchange(must_create, false) && (bits & S_IWOTH) == 0;
-    const bool cannot_enter = (bits & S_IXOTH) == 0;
-    if (!cannot_create && !cannot_enter) continue;
-    if (cannot_create) commands.push_back(CreateCommand(data, user));
-    if (cannot_enter) commands.insert(commands.begin(), "chmod a+x " + ShellWord(path));
-    // The user may be in further groups, and systemd may create the directory for it.
-    problem.is_proven |= cannot_enter && (is_owner || (status.st_mode & S_IXGRP) == 0);
+    if ((bits & S_IXOTH) != 0) continue;
+    commands.insert(commands.begin(), "chmod a+x " + ShellWord(path));
+    // The user may be in further groups.
+    problem.is_proven |= is_owner || (status.st_mode & S_IXGRP) == 0;
     problem.text = fmt::format("etcd runs as user {}, but {} has owner {} and mode {:04o}",
                                Printable(user.name, 40), Printable(path, 200), status.st_uid,
                                status.st_mode & 07777);

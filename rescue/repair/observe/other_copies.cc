@@ -2,6 +2,7 @@
 
 #include <ctime>
 
+#include "rescue/advice/causes/local_copies.h"
 #include "rescue/advice/node/inventory.h"
 #include "rescue/advice/node/local_members.h"
 #include "rescue/common/base/linked_files.h"
@@ -17,7 +18,8 @@ namespace {
 
 using Origin = datadir::SetAside::Origin;
 
-// A copy that was last written this long before the member's own data was left behind on purpose.
+// A copy that was last written this long before the member's own data was left behind on purpose,
+// unless it shows that the member has lost data.
 constexpr std::chrono::hours kAbandonedAfter{24};
 
 // Returns the time since the database or the WAL was last written.
@@ -50,7 +52,7 @@ bool IsByItsPlace(const datadir::SetAside& copy) {
 // Whether a file of the node says how this etcd is started.
 bool IsConfigured(const datadir::Target& target) {
   return target.manifest() != nullptr && !target.node->layout.manifest.empty() &&
-         target.node->layout.instead.empty();
+         target.node->layout.instead.empty() && !target.node->layout.is_guessed;
 }
 
 std::string DirectoryOf(const datadir::SetAside& copy) {
@@ -88,15 +90,16 @@ class CopyReader {
 
  private:
   // Only the content shows whose data a directory with an unrelated name has. It counts as this
-  // member's if it has the name that the node's configuration gives to this member.
+  // member's if it has this member's name or ID.
   node::Role Identify(const datadir::SetAside& aside) const {
     const std::string& name = seen_.self.member.name;
     if (!IsConfigured(target_) || name.empty()) return node::Role::kUnknown;
     const auto data = datadir::OpenSetAside(target_, aside);
-    if (!data || (!seen_.is_empty() && IsAbandoned(**data))) return node::Role::kUnknown;
+    if (!data || IsOlderBy(**data, etcd::kLeftoverAge)) return node::Role::kUnknown;
     const auto findings = etcd::Inspect(**data, {.check_backend = false, .progress = {}});
     if (!findings) return node::Role::kUnknown;
     const etcd::Copy copy = etcd::DescribeCopy(**data, *findings, "");
+    if (HadOtherName(aside, copy)) return node::Role::kSetAside;
     if (copy.member_name == name) {
       // Every etcd that is given no name has this one.
       return name == "default" ? node::Role::kUnknown : node::Role::kSetAside;
@@ -104,6 +107,16 @@ class CopyReader {
     const bool are_ids_known = own_.cluster_id != 0 && copy.cluster_id != 0;
     return are_ids_known && copy.cluster_id != own_.cluster_id ? node::Role::kOtherCluster
                                                                : node::Role::kUnknown;
+  }
+
+  // A member's ID comes from its peer URLs, so it outlasts a change of its name. But all etcds with
+  // the default URL have the same ID, so then etcd must have chosen both directories by the name.
+  bool HadOtherName(const datadir::SetAside& aside, const etcd::Copy& copy) const {
+    if (own_.member_id == 0 || copy.member_id != own_.member_id) return false;
+    const std::vector<std::string> default_urls = {"http://localhost:2380"};
+    return own_.peer_urls != default_urls ||
+           (LastName(DirectoryOf(aside)) == copy.member_name + ".etcd" &&
+            LastName(target_.node->layout.data_directory) == own_.member_name + ".etcd");
   }
 
   // The diagnosis of a member without keys names all data that is elsewhere.
@@ -138,10 +151,10 @@ class CopyReader {
     return copy;
   }
 
-  bool IsAbandoned(const FileView& data) const {
+  bool IsOlderBy(const FileView& data, std::chrono::seconds time) const {
     if (!target_.data || !observation_.has_data() || seen_.is_empty()) return false;
     const auto own = AgeOfData(*target_.data);
-    return own && AgeOfData(data) > *own + kAbandonedAfter;
+    return own && AgeOfData(data) > *own + time;
   }
 
   // Other users may be able to create directories beside the data directory.
@@ -177,7 +190,8 @@ class CopyReader {
     if (copy.is_given_up && serves_) return;
     const std::string label = aside.path;
     const auto data = datadir::OpenSetAside(target_, aside);
-    if (serves_ && (!data || IsAbandoned(**data))) return;
+    const bool is_leftover = data && IsOlderBy(**data, etcd::kLeftoverAge);
+    if (serves_ && (!data || is_leftover)) return;
     copy.data = data ? Read(**data, label) : etcd::UnreadableCopy(label, data.error().message);
     copy.is_outside = aside.evidence != node::Evidence::kInside;
     if (copy.is_outside && !IsOfThisMember(copy.data)) {
@@ -187,7 +201,9 @@ class CopyReader {
       }
       return;
     }
-    copy.is_given_up = copy.is_given_up || (data && IsAbandoned(**data));
+    if (data && IsOlderBy(**data, kAbandonedAfter)) {
+      copy.is_given_up |= is_leftover || !causes::JudgeBeside(seen_, copy).has_lost_data();
+    }
     if (data) copy.age = AgeOfData(**data);
     copy.is_untrusted = copy.is_outside && data && !IsProtected(**data);
     copy.is_partial = aside.origin == Origin::kPartialRestore;

@@ -4,6 +4,7 @@
 #include <ctime>
 #include <ranges>
 
+#include "rescue/advice/causes/names.h"
 #include "rescue/advice/procedures/steps.h"
 #include "rescue/etcd/inspect/diagnosis.h"
 #include "rescue/repair/report/cautions.h"
@@ -192,6 +193,11 @@ void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& nex
     cautions.erase(cautions.begin());
   }
   SayCause(outcome, lines);
+  const auto witness = std::ranges::find_if(outcome.ways_out, [&](const etcd::WayOut& way) {
+    return outcome.backup && (way.lineage.has_lost_data() || way.lineage.is_in_doubt());
+  });
+  const bool has_witness = witness != outcome.ways_out.end();
+  if (has_witness) lines.push_back({"why", etcd::Describe(witness->lineage, survivor)});
   std::ranges::move(PlanSummary(outcome), std::back_inserter(lines));
   if (better == nullptr) OfferRepair(outcome, next, lines);
   SayPreparation(outcome, /*is_written=*/false, lines);
@@ -202,7 +208,15 @@ void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& nex
     lines.push_back({"WARNING", outcome.disk->found.unwritable->message});
     lines.push_back({"first", outcome.disk->found.unwritable->hint});
   }
-  if (const auto& refusal = outcome.apply_refusal) {
+  const auto& refusal = outcome.apply_refusal;
+  const bool must_stop_others = refusal && !outcome.plan->cluster.removed.empty() &&
+                                (refusal->code == "in-use" || refusal->code == "members-answer");
+  if (has_witness && must_stop_others && !next.apply.empty()) {
+    // diagnose reads no backup, and so would call this cluster healthy.
+    lines.push_back(
+        {"next", "stop etcd on " + causes::NamesOf(outcome.plan->cluster.removed), true});
+    lines.push_back({"", next.apply + AddedFlags(outcome), true});
+  } else if (refusal) {
     lines.push_back(
         {"note", Offer("apply would refuse now ({}): {}", refusal->code, refusal->hint)});
   } else if (command == Command::kPlan && !next.apply.empty()) {

@@ -144,9 +144,9 @@ json Examination::Describe(const guide::Preference& preference) {
         names.In(alternative.label + (alternative.note.empty() ? "" : "; " + alternative.note));
   }
   if (verdict == Verdict::kNothingToDo && WeighStart(situation_).needs_consent) {
-    answer["error"] = ReasonJson({ErrorKind::kRefused, "better-copy",
-                                  "another disk or a backup may have data that this member lacks",
-                                  "use the wizard to choose, or detach it"});
+    answer["error"] =
+        ReasonJson({ErrorKind::kRefused, "better-copy", DescribeBetterCopy(situation_),
+                    "use the wizard to choose, or detach it"});
   }
   if (answer.contains("choices") || verdict == Verdict::kNothingToDo) return answer;
   if (const Status repairable = CheckRepairable(situation_); !repairable) {

@@ -147,10 +147,10 @@ std::string DescribeMove(const datadir::Target& target, const datadir::SetAside&
       data ? etcd::Inspect(**data, {.check_backend = false, .progress = {}}) : Fail(data.error());
   std::string aside = move + ", and set the current data aside";
   if (old == nullptr || !findings) return aside + ", which may be newer";
-  const etcd::OwnPart lost =
-      etcd::FindParting(describe(*target.data, *old), describe(**data, *findings)).first;
-  if (lost.is_contained() && !lost.counts_deleted()) return aside;
-  return fmt::format("{}, which loses {}", aside, etcd::DescribeLoss(lost, "the copy"));
+  const etcd::Parting parting =
+      etcd::FindParting(describe(*target.data, *old), describe(**data, *findings));
+  if (etcd::JudgeLoss(parting).certainty == etcd::Certainty::kNone) return aside;
+  return fmt::format("{}, which loses {}", aside, etcd::DescribeLoss(parting.first, "the copy"));
 }
 
 Steps StepsForCopy(const datadir::Target& target, const std::string& named,

@@ -7,7 +7,7 @@
 #include "rescue/etcd/compare/read_keys.h"
 #include "rescue/repair/observe/repair.h"
 #include "rescue/repair/session/backup_source.h"
-#include "rescue/repair/session/known_members.h"
+#include "rescue/repair/session/backup_witnesses.h"
 
 namespace rescue::session {
 namespace {
@@ -31,7 +31,7 @@ Error DamageOf(const backup::Source& source) {
 class WayFinder {
  public:
   WayFinder(const datadir::Target& target, const etcd::Findings& old)
-      : target_(target), old_(old), member_(etcd::Summarize(old, "")) {}
+      : target_(target), old_(old), member_(observe::SummarizeData(target, old)) {}
 
   Status AddRepair() {
     // This needs no plan, which could fail beside a running etcd.
@@ -82,8 +82,12 @@ class WayFinder {
     if (!way.parting) {
       ASSIGN_OR_RETURN(way.parting, backup::CompareWithBackup(*target_.data, old_, source));
     }
-    way.is_superseded = is_older && !restore.carries_log;
     if (way.parting) Relate(source, way);
+    // The backups that were made after an accident do not replace the one from before it.
+    const bool is_witness =
+        (way.lineage.has_lost_data() || (is_intact() && way.lineage.is_in_doubt())) &&
+        !has_found_more();
+    way.is_superseded = is_older && !restore.carries_log && !is_witness;
     way.later_requests = etcd::Excess(plan.state.highest_revision, plan.state.revision);
     const bool differs = way.parting && way.parting->has_only_wrong_values;
     // A fork can hide that. For a whole store, the search would take too long on that suspicion.
@@ -92,8 +96,9 @@ class WayFinder {
     // A restore reports a backup that cannot be read, and does not depend on the merge.
     const bool cures_all = !way.loses_own_writes() && !old_.recovery.cause.empty();
     const std::uint64_t conflicts = cures_all ? 0 : AddMerge(source, may_differ).value_or(0);
-    way.is_other_history = !restore.carries_log && (restore.is_other_past || !way.is_related() ||
-                                                    (conflicts > 1 && !differs));
+    way.is_other_history =
+        !restore.carries_log && (restore.is_other_past || !way.is_related() ||
+                                 way.lineage.is_abandoned() || (conflicts > 1 && !differs));
     if (repair_ && !cures_all && !way.is_other_history &&
         (repair_->loses_own_writes() || repair_->keys || differs) && WeighRepair()) {
       RETURN_IF_ERROR(ReadRestoredKeys(source, restore, way));
@@ -105,13 +110,12 @@ class WayFinder {
   // Whether the last backup is known to belong to another history, and so supersedes none.
   bool was_unrelated(const backup::Source& source) const {
     return !ways_.empty() && ways_.back().source == source.label && ways_.back().parting &&
-           !ways_.back().is_related();
+           (!ways_.back().is_related() || ways_.back().lineage.is_abandoned());
   }
 
-  std::uint64_t revision() const { return member_.revision; }
   bool has_found_more() const {
     return std::ranges::any_of(ways_, [](const etcd::WayOut& way) {
-      return way.parting && way.is_related() &&
+      return way.parting && way.is_related() && !way.lineage.is_abandoned() &&
              etcd::NeedsConsent(etcd::JudgeLoss(way.parting->Reversed()));
     });
   }
@@ -133,22 +137,15 @@ class WayFinder {
     return member_.damage.empty() && !member_.removed && member_.is_log_intact;
   }
 
-  // Without a common past, only the member's address ties it to a backup. If its WAL begins with an
-  // empty cluster, its data may have been wiped since.
   void Relate(const backup::Source& source, etcd::WayOut& way) const {
     const etcd::Parting& parting = *way.parting;
-    if (!way.is_related() && parting.first.total_writes > 0) {
-      const MemberList members = MembersOfBackup(source);
-      const auto is_own = [&](const raftlog::Member& member) {
-        return member.id == member_.member_id || member.peer_urls == member_.peer_urls;
-      };
-      way.is_foreign = !members.empty() && std::ranges::none_of(members, is_own) &&
-                       (is_intact() || parting.differs);
-      if (way.is_foreign || member_.origin != etcd::LogOrigin::kBootstrap) return;
-    }
-    const bool is_continued =
-        way.is_related() && (parting.is_one_history() || parting.has_only_wrong_values);
-    way.outweighs_member = is_intact() && !is_continued && etcd::IsRival(parting.Reversed()) &&
+    const etcd::LineageVerdict verdict = JudgeBackup(member_, old_, source, parting);
+    way.is_foreign = verdict.is_stranger && !way.is_related();
+    // A member that has to be repaired is weighed by the results of the ways instead.
+    if (!is_intact() || way.replays_wal()) return;
+    way.lineage = verdict;
+    way.outweighs_member = verdict.has_lost_data() &&
+                           !(way.is_related() && parting.is_one_history()) &&
                            etcd::IsListedFirst(parting.Reversed());
   }
 
@@ -236,6 +233,10 @@ Result<std::vector<etcd::WayOut>> FindWays(const datadir::Target& target, const 
   const bool has_latest = backup::PutLatestFirst(backups);
   std::vector<etcd::WayOut> ways;
   auto next = backups.begin();
+  const auto add_uncompared = [&](auto source) {
+    ways.emplace_back(UncomparedRestore(*source)).is_superseded =
+        has_latest && source != backups.begin();
+  };
   if (old != nullptr) {
     WayFinder finder(target, *old);
     RETURN_IF_ERROR(finder.AddRepair());
@@ -243,15 +244,16 @@ Result<std::vector<etcd::WayOut>> FindWays(const datadir::Target& target, const 
       const Status added = finder.AddMember(name, *member);
       if (!added && sources.refuse) sources.refuse(Source::Merge(name), added.error());
     }
-    // An older backup of more revisions than the member has may be from before a wipe or a rollback.
-    const auto may_have_more = [&] {
-      return finder.is_lossy() || (!finder.has_found_more() && next->reached() > finder.revision());
-    };
-    for (std::size_t usable = 0;
-         next != backups.end() && usable < kMaxComparedBackups &&
-         next - backups.begin() < std::ptrdiff_t{backup::kMaxSnapshotsTried} &&
-         (usable == 0 || may_have_more());
-         ++next) {
+    const std::vector<std::string> doubtful = backups.size() > 1
+                                                  ? FindDoubtfulBackups(*target.data, *old, backups)
+                                                  : std::vector<std::string>();
+    for (std::size_t usable = 0; next != backups.end(); ++next) {
+      const bool is_needed = usable < kMaxComparedBackups && (usable == 0 || finder.is_lossy()) &&
+                             next - backups.begin() < std::ptrdiff_t{backup::kMaxSnapshotsTried};
+      if (!is_needed && !compat::Contains(doubtful, next->label)) {
+        add_uncompared(next);
+        continue;
+      }
       auto sound = backup::FindSoundSource(*target.data, *old, *next);
       if (sound) *next = *sound;
       if (sound && old->backend) next->moment.keys = backup::ReadKeys(*next);
@@ -265,11 +267,10 @@ Result<std::vector<etcd::WayOut>> FindWays(const datadir::Target& target, const 
       }
       if (!next->damage.is_fatal && !finder.was_unrelated(*next)) ++usable;
     }
-    ways = std::move(finder).Finish();
+    const std::vector<etcd::WayOut> compared = std::move(finder).Finish();
+    ways.insert(ways.begin(), compared.begin(), compared.end());
   }
-  for (; next != backups.end(); ++next)
-    ways.emplace_back(UncomparedRestore(*next)).is_superseded =
-        has_latest && next != backups.begin();
+  for (; next != backups.end(); ++next) add_uncompared(next);
   return etcd::RankWays(std::move(ways));
 }
 

@@ -16,7 +16,8 @@ struct OtherSources {
 };
 
 // `old` describes the target's member, and is null if it has none. Of the backups, the latest one is
-// compared with it, and older ones only while every way has a loss.
+// compared with it, and older ones while every way has a loss, or if they may show that it has lost
+// data.
 Result<std::vector<etcd::WayOut>> FindWaysOut(const datadir::Target& target,
                                               const etcd::Findings* old, OtherSources sources);
 

@@ -50,7 +50,7 @@ RESCUE_FIELDS(causes::KeyHash, revision, compact_revision, hash);
 RESCUE_FIELDS(causes::ClusterState, alarms, db_size, version, needs_login);
 RESCUE_FIELDS(causes::MemberState, member, reach, reason, cluster_id, members, is_leader,
               is_on_this_machine, is_peer_port_blocked, reads, cluster, revision, hash, data,
-              is_listed_at_loopback, are_keys_hidden, lacked_revision, fault);
+              is_listed_at_loopback, are_keys_hidden, lacked_revision, fault, is_named);
 RESCUE_FIELDS(causes::Corruption, database, wal, behind_snapshot, is_database_missing,
               is_wal_missing, is_wal_older, skips_writes, is_served, zeroed_key);
 RESCUE_FIELDS(causes::Alarms, no_space, corrupt);
@@ -75,7 +75,7 @@ RESCUE_FIELDS(causes::FileFault, file, line, reason);
 RESCUE_FIELDS(causes::Configuration, name, file, is_pod, is_generated, checks_own_address,
               is_address_set, version, quota, new_peer_urls, new_client_urls, lists_only_itself,
               remove_force_flag, foreign_address, faults, ignored_lines, settings_file, places,
-              is_on_docker_volume, has_default_directory);
+              is_on_docker_volume, has_default_directory, is_directory_guessed, is_port_taken);
 RESCUE_FIELDS(causes::CertificateProblem, kind, is_for_peers, text, cure, member);
 RESCUE_FIELDS(causes::RejoinObstacle, reason, cure);
 RESCUE_FIELDS(causes::RejoinSite, quota, how_to_raise_quota, free_bytes, max_learners,

@@ -16,17 +16,27 @@ from etcdlab.waiting import wait_until
 
 # For each disk, its data directory and the number of its member. Member 0 has stopped 80 writes before the others.
 MEMBERS = {"stale": ("0", 0), "stale-rescued": ("0", 0), "emptied-with-backup": ("0", 0), "stale-copy": ("1-stale", 1), "wiped": ("wiped", 0),
+           "restored": ("restored", 0),
            "intact": ("1", 1), "corrupt": ("1", 1), "corrupt-unencrypted": ("1", 1), "emptied": ("1", 1), "rescued": ("1", 1),
            "without-wal": ("1", 1), "third": ("2", 2)}
 BACKUPS = {"old-backup": ["old.db"], "new-backup": ["new.db", "old.db"], "bad-backup": ["new.db", "old.db"],
-           "mixed-backup": ["new.db", "staging.db"]}
+           "mixed-backup": ["new.db", "staging.db"], "later-backups": ["new.db", "wiped-1.db", "wiped-2.db"]}
 PAGE = 4096
+
+
+def _only_itself(data):
+    return next(flag for flag in wizard_scenes.flags_of("main", 0, data) if flag.startswith("--initial-cluster=")).split(",")[0]
+
+
+def _restore_by_hand(backup, data):
+    flags = [flag for flag in wizard_scenes.flags_of("main", 0, data) if flag.startswith(("--name=", "--initial-advertise-peer-urls="))]
+    disaster.run([versions.snapshot_tool(versions.newest("3.5")), "snapshot", "restore", backup, "--skip-hash-check", "--data-dir", data,
+                  _only_itself(data), *flags])
 
 
 def _run_alone(data, count, *more):
     """Starts a new cluster with the name and address of member 0, and returns its snapshot."""
-    own = next(flag for flag in wizard_scenes.flags_of("main", 0, data) if flag.startswith("--initial-cluster=")).split(",")[0]
-    member, = wizard_scenes.start_members("main", {0: data}, [own, *more])
+    member, = wizard_scenes.start_members("main", {0: data}, [_only_itself(data), *more])
     client = EtcdClient(member.endpoint)
     for number in range(count):
         client.put(b"/registry/secrets/new/key-%03d" % number, os.path.basename(data).encode())
@@ -77,7 +87,11 @@ def _make_data(out):
     write(80, "new")
     for member in members:
         member.kill()
-    _run_alone(os.path.join(out, "wiped"), 3)
+    for name in ("wiped-1.db", "wiped-2.db"):
+        with open(os.path.join(out, name), "wb") as file:
+            file.write(_run_alone(os.path.join(out, "wiped"), 3))
+    _restore_by_hand(os.path.join(out, "old.db"), os.path.join(out, "restored"))
+    _run_alone(os.path.join(out, "restored"), 3)
     with open(os.path.join(out, "staging.db"), "wb") as file:
         file.write(_run_alone(os.path.join(out, "staging"), 500, "--initial-cluster-token=staging"))
     for spare in glob.glob(os.path.join(out, "*/member/wal/*.tmp")):

@@ -17,6 +17,7 @@ class Scene(NamedTuple):
     says: str
     is_written: bool = True
     loses: bool = False
+    is_answered: bool = True  # by the defaults
 
 
 SCENES = {
@@ -24,7 +25,8 @@ SCENES = {
     "two intact survivors": Scene(["older", "newer"], ["older", "newer"], "No rescue is needed", is_written=False),
     "the older one lacks its database": Scene(["older:db", "newer"], ["newer"], "recover control-plane000001"),
     "the newer one lacks its database": Scene(["older", "newer:db"], ["newer"], "rebuild the database of control-plane000001"),
-    "the newer one lacks its WAL": Scene(["older", "newer:wal"], ["newer"], "Repair it as control-plane000001.*Type accept"),
+    "the newer one lacks its WAL": Scene(["older", "newer:wal"], ["newer"], "Which member is it.*> Quit.*Repair it as control-plane000001",
+                                         is_written=False, is_answered=False),
     "the newer one cannot be repaired": Scene(["older", "newer:both"], ["older"], "Type accept", loses=True),
     "two copies of one member": Scene(["newer-copy", "newer"], ["newer"], "recover control-plane000001"),
     "an emptied member": Scene(["older:member", "newer"], ["newer"], "no etcd data"),
@@ -55,7 +57,7 @@ def attach(bench, data, entry):
     return name, path
 
 
-def walk_through(bench, paths):
+def walk_through(bench, paths, status):
     arguments = [word for path in paths for word in ("--data-dir", path)]
     with Pty(bench.wizard(*arguments), environment=environment("xterm-256color")) as line:
         def next_screen(last):
@@ -69,7 +71,7 @@ def walk_through(bench, paths):
             return line.picture.text()
 
         walk = wizard_scenes.press_only_enter(next_screen, line.send)
-        check(line.ended() == 0, "the wizard failed:\n" + "\n".join(walk.screens))
+        check(line.ended() == status, "the wizard failed:\n" + "\n".join(walk.screens))
     return walk
 
 
@@ -77,12 +79,15 @@ def play(bench, data, title, scene):
     os.mkdir(bench.path("scene"))
     paths = dict(attach(bench, data, entry) for entry in scene.attached)
     before = {name: folder.fingerprint(path) for name, path in paths.items()}
-    walk = walk_through(bench, paths.values())
+    walk = walk_through(bench, paths.values(), 0 if scene.is_answered else 7)
     seen = "%s:\n%s" % (title, "\n".join(walk.screens))
     print(seen)
     check(re.search(scene.says, walk.text()), "%r is not shown with %s" % (scene.says, seen))
     changed = [name for name, path in paths.items() if folder.differences(before[name], folder.fingerprint(path))]
     check(changed == (scene.started if scene.is_written else []), "%s changed with %s" % (changed, seen))
+    if not scene.is_answered:
+        shutil.rmtree(bench.path("scene"))
+        return 0
 
     cluster = wizard_scenes.MEMBERS[scene.started[0]][0]
     sources = [name for name in paths if wizard_scenes.MEMBERS[name][0] == cluster]

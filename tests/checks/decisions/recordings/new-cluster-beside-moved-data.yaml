@@ -144,11 +144,10 @@ commands:
     advice: {cause: better-copy, if_yes: [stop, confirm, diagnose]}
     apply: in-use
     prints: |
-      m1 has other data in a directory that was set aside, and only one can be kept.
+      etcd on m1 has lost data: it began anew with an empty database.
       evidence  keeping /var/lib/etcd/member.bak loses 14 keys under /data/; and
                 changes to 1 key under /data/. Keeping the current data loses 44 keys:
                 43 under /data/ and 1 under probe; and changes to 1 key under /data/
-      data      term 2, index 21; a repair would lose nothing on this disk
       question  do you want the data in /var/lib/etcd/member.bak instead of the
                 current data?
       if yes    put it back, which loses 14 keys under /data/; and changes to 1 key

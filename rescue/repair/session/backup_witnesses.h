@@ -1,0 +1,24 @@
+// Finds the backups that may show that a member has lost data, and asks etcd::JudgeLineage about
+// them. Nothing is written.
+#pragma once
+
+#include "rescue/etcd/backup/restore_source.h"
+#include "rescue/etcd/compare/lineage.h"
+
+namespace rescue::session {
+
+// Whether a few records show that the member has had the backup's writes.
+bool IsContinued(const FileView& data, const etcd::Findings& member, const backup::Source& source);
+
+// A full comparison takes a pass over both databases, so this looks at a few records of each backup
+// first. Returns the labels of those that the member is not seen to continue, and of each history
+// only the one that reaches furthest. Leftovers (etcd::kLeftoverAge) count only beside an empty member.
+std::vector<std::string> FindDoubtfulBackups(const FileView& data, const etcd::Findings& member,
+                                             std::span<const backup::Source> backups);
+
+// `member` describes `findings`, with the records of earlier rescues. `parting` is the result of
+// backup::CompareWithBackup.
+etcd::LineageVerdict JudgeBackup(const etcd::Copy& member, const etcd::Findings& findings,
+                                 const backup::Source& source, const etcd::Parting& parting);
+
+}  // namespace rescue::session
