@@ -194,6 +194,12 @@ LONG = {
     "chart-emptied": Scenario(
         "Only the plain-text log of etcd 3.4 tells the empty pod where the other members are.",
         "upgraded-chart 3.4 3 full backup db-missing:m3 gone:m3"),
+    "chart-member-has-no-name": Scenario(
+        "Nothing on the node names the member, so the runbook has to continue the refusal.",
+        "upgraded-chart 3.5 3 aged traffic hours page:m1+page:m2+db-missing:m3 wal-torn:m3 wal-missing:m2"),
+    "k0s-removed-without-wal": Scenario(
+        "The data no longer lists its own member, but the others still have to be asked.",
+        "k0s 3.6 3 aged traffic backup removed:m3 wal-missing:m3 rollback:m1"),
     "stopped-member-after-hours": Scenario(
         "The member only needs a start, although the cluster has deleted its newest keys.",
         "kubeadm 3.6 3 aged traffic hours stopped:m3 visit:m3",

@@ -31,6 +31,7 @@ CORRECT_FLAG = re.compile(
 CHECK_NETWORK = re.compile(r"\b(check|fix|repair|open)\b.*\b(network|firewall|peer port)")
 ABOUT_LOST_MACHINES = re.compile(r"\b(switched off|powered off|lost|gone|only member)\b")
 ABOUT_ALL_OTHERS = re.compile(r"\b(only member|all others?|the others?)\b")
+LACKS_IDENTITY = re.compile(r"rejoin: (cannot identify this member|no etcd is configured on this machine)")
 NEEDS_NO_ACTION = re.compile(
     r"never start|for a new machine|nothing to do|fix the cause|run `etcd-rescue diagnose"
     r"|restart the API servers|restart all programs that watch|restart the clients that watch"
@@ -357,6 +358,10 @@ class Steps:
         verb, repairs, consoles = verb_of(command), self._record.repairs, self._consoles
         dialogue = self._type(machine, command)
         status, output = dialogue.status, dialogue.output
+        identity = getattr(machine.supervisor, "identity_for_rejoin", None)
+        if identity and LACKS_IDENTITY.search(output) and "--peer-url" not in command:
+            print("\n== the operator follows the runbook")
+            return self._run(machine, f"{command} {identity()}")
         answer = Answer("" if dialogue.was_abandoned else output)
         asks_for_consent = verb == "apply" and status in REFUSED
         items = self.choose(machine, answer, asks_for_consent) if verb else []

@@ -171,6 +171,11 @@ class Chart(Platform):
         return [staging + "/globalmount",
                 f"{pod.directory()}/volumes/kubernetes.io~csi/{self.volume_name}/mount"]
 
+    def identity_for_rejoin(self):
+        """Returns the arguments that the runbook asks for if nothing on the node names the member."""
+        return (f"'{self._mount_points(self.pod)[-1]}/data' --name={self.member_name} "
+                f"--peer-url=http://{self.host}:2380")
+
     def _create_pod(self):
         machine, pod = self.machine, Pod(self._set.variables)
         for inside in self._mount_points(pod):
