@@ -34,8 +34,8 @@ struct Cause {
   std::string question = {};
   Steps if_yes = {};
   Steps steps = {};  // the `next` line
-  bool is_only_logged =
-      false;  // It may be over, because nothing that was observed now confirms it.
+  // It may be over, because nothing that was observed now confirms it.
+  bool is_only_logged = false;
 
   bool is_upgrade_risk() const { return severity == Severity::kUpgradeRisk; }
   bool Does(Action action) const { return compat::Contains(steps, action, &Step::action); }

@@ -28,11 +28,18 @@ etcd::LineageVerdict JudgeBeside(const etcd::Copy& own, const OtherCopy& other,
                             is_apart ? etcd::Tie::kNone : etcd::Tie::kUnknown);
 }
 
+// Until a restore by hand has taken a write, the operator may still prefer the old data.
+bool IsRestoreInUse(const etcd::Copy& own, const etcd::Parting& parting,
+                    const etcd::LineageVerdict& verdict) {
+  return verdict.is_abandoned() && (own.serves || parting.first.writes.at_least > 0);
+}
+
 // Whether the current data, which is the first copy, may have to give way to one that was set aside.
 bool MayGiveWay(const etcd::Copy& own, const etcd::Parting& parting,
                 const etcd::LineageVerdict& verdict) {
   if (parting.first.total_writes == 0 || verdict.has_lost_data()) return true;
-  if (own.replaced_cluster || !etcd::IsRival(parting.Reversed())) return false;
+  if (own.replaced_cluster || IsRestoreInUse(own, parting, verdict)) return false;
+  if (!etcd::IsRival(parting.Reversed())) return false;
   // A cluster that serves is otherwise questioned only beside a history that is not its own.
   if (own.serves) return verdict.is_in_doubt() && parting.differs && !parting.has_common_past;
   return parting.relation != etcd::Relation::kUnknown || parting.first.may_be_restore;
@@ -84,6 +91,13 @@ Balance Weigh(etcd::Copy own, const MemberState& other) {
 etcd::LineageVerdict JudgeBeside(const Observations& seen, const OtherCopy& other) {
   const etcd::Copy own = OwnCopy(seen);
   return JudgeBeside(own, other, etcd::FindParting(own, other.data));
+}
+
+bool IsReplacedByRestore(const Observations& seen, const OtherCopy& other) {
+  const etcd::Copy own = OwnCopy(seen);
+  const etcd::Parting parting = etcd::FindParting(own, other.data);
+  return (own.replaced_cluster && !parting.is_one_history()) ||
+         IsRestoreInUse(own, parting, JudgeBeside(own, other, parting));
 }
 
 bool LacksUsableData(const Observations& seen) {

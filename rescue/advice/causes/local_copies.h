@@ -34,6 +34,9 @@ struct BetterLocalCopy {
 // How this member's data relates to another copy on its machine.
 etcd::LineageVerdict JudgeBeside(const Observations& seen, const OtherCopy& other);
 
+// Whether a restore has taken the place of this copy, which was set aside.
+bool IsReplacedByRestore(const Observations& seen, const OtherCopy& other);
+
 // Whether this member's data is missing or beyond repair.
 bool LacksUsableData(const Observations& seen);
 

@@ -262,7 +262,7 @@ Result<std::vector<std::string>> CheckOtherCopies(const Situation& s, const Appl
                    : etcd::DescribeBothChoices(parting.Reversed(), kept.label, copy.data.label);
     const bool is_replaced =
         parting.second.is_restore ||
-        (kept.replaced_cluster && !copy.is_other_member && !parting.is_one_history());
+        (!intent.restores_backup && !copy.is_other_member && IsReplacedByRestore(s, copy));
     const bool has_more = verdict.undoes_restore || (!is_replaced && etcd::NeedsConsent(verdict));
     const bool is_better = is_unknown || (has_more && !copy.data.is_beyond_repair);
     const bool is_alone = s.data.has_current_members && s.voters == 1 && !s.data.is_removed;

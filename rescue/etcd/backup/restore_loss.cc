@@ -169,7 +169,7 @@ Result<std::optional<etcd::Parting>> CompareWithBackup(const FileView& data,
     backup.revision = source.reached();
     if (!backup.keys) backup.keys = ReadKeys(source);
     RETURN_IF_ERROR(source.files->WasRead());
-    const etcd::Parting parting = etcd::FindParting(member, CopyOf(backup));
+    etcd::Parting parting = etcd::FindParting(member, CopyOf(backup));
     if (!keys || member.is_damaged() || !parting.has_common_past ||
         !etcd::WasEverRestored(member, etcd::ScaleBeside(member, CopyOf(backup))) ||
         etcd::JudgeLoss(parting.Reversed()).certainty != etcd::Certainty::kProven) {

@@ -31,7 +31,7 @@ Lineage ExplainDifference(const Copy& member, const Copy& witness, const Parting
                           Tie tie) {
   if (member.is_damaged()) return Lineage::kUnknown;
   if (parting.first.total_writes == 0 && member.origin == LogOrigin::kBootstrap) {
-    return Lineage::kBeganAnew;
+    return Lineage::kStartedOver;
   }
   const Fact is_restored = IsRestoredSince(member, witness, parting, tie);
   if (is_restored.is_yes()) return Lineage::kRestored;
@@ -45,7 +45,7 @@ Lineage ExplainDifference(const Copy& member, const Copy& witness, const Parting
     if (witness.has_log && HasOwnBump(member, witness)) return Lineage::kRestored;
     return parting.relation == Relation::kForked ? Lineage::kWentBack : Lineage::kUnknown;
   }
-  return member.origin == LogOrigin::kBootstrap ? Lineage::kBeganAnew : Lineage::kUnknown;
+  return member.origin == LogOrigin::kBootstrap ? Lineage::kStartedOver : Lineage::kUnknown;
 }
 
 }  // namespace
@@ -78,8 +78,8 @@ LineageVerdict JudgeLineage(const Copy& member, const Copy& witness, const Parti
 
 std::string Describe(const LineageVerdict& verdict, std::string_view member) {
   switch (verdict.lineage) {
-    case Lineage::kBeganAnew:
-      return fmt::format("{} has lost data: it began anew with an empty database", member);
+    case Lineage::kStartedOver:
+      return fmt::format("{} has lost data: it started over with an empty database", member);
     case Lineage::kWentBack:
       return fmt::format("{} has lost data: it went back to an earlier state", member);
     case Lineage::kRestored:

@@ -11,10 +11,10 @@ namespace rescue::etcd {
 
 enum class Lineage {
   kUnknown,
-  kContinues,  // the witness's history, or only lags behind its cluster
-  kBeganAnew,  // with an empty database
-  kWentBack,   // to an earlier state of that history, as a disk that is rolled back does
-  kRestored,   // on purpose, so the witness has the history that was abandoned
+  kContinues,    // the witness's history, or only lags behind its cluster
+  kStartedOver,  // with an empty database
+  kWentBack,     // to an earlier state of that history, as a disk that is rolled back does
+  kRestored,     // on purpose, so the witness has the history that was abandoned
 };
 
 // What connects the witness with the member, apart from their keys.
@@ -34,7 +34,7 @@ struct LineageVerdict {
   bool is_stranger = false;       // The witness belongs to another cluster.
 
   bool has_lost_data() const {
-    return has_witness_more && (lineage == Lineage::kBeganAnew || lineage == Lineage::kWentBack);
+    return has_witness_more && (lineage == Lineage::kStartedOver || lineage == Lineage::kWentBack);
   }
   bool is_abandoned() const { return has_witness_more && lineage == Lineage::kRestored; }
   bool is_in_doubt() const {
@@ -46,7 +46,7 @@ struct LineageVerdict {
 LineageVerdict JudgeLineage(const Copy& member, const Copy& witness, const Parting& parting,
                             Tie tie = Tie::kUnknown);
 
-// Returns a clause about the member, such as "cp-0 has lost data: it began anew with an empty
+// Returns a clause about the member, such as "cp-0 has lost data: it started over with an empty
 // database". The witness must have more.
 std::string Describe(const LineageVerdict& verdict, std::string_view member);
 

@@ -46,7 +46,7 @@ TEST_CASE("ANewBeginningIsSeenWhicheverSideHasMore") {
   for (const int objects : {0, 2, 200}) {
     const Branch wiped = objects == 0 ? Branch() : Cluster("new", objects);
     const LineageVerdict verdict = Judge(Member(wiped, LogOrigin::kBootstrap), backup);
-    CHECK((verdict.lineage == Lineage::kBeganAnew && verdict.has_lost_data()));
+    CHECK((verdict.lineage == Lineage::kStartedOver && verdict.has_lost_data()));
   }
 }
 

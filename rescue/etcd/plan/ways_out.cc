@@ -123,15 +123,22 @@ void WeighResults(std::span<WayOut> ways) {
 void SettleUnrelatedBackups(std::span<WayOut> ways) {
   const auto is_own = [](const WayOut& way) { return way.parting && way.is_related(); };
   const bool has_own = std::ranges::any_of(ways, is_own);
-  bool is_taken = std::ranges::any_of(ways, [&](const WayOut& way) {
+  const bool is_explained = std::ranges::any_of(ways, [&](const WayOut& way) {
     return is_own(way) && IsProvenAhead(way.parting->Reversed());
   });
+  // Of several histories that were lost, the longest is proposed.
+  const WayOut* witness = nullptr;
+  for (const WayOut& way : ways) {
+    if (is_explained || !way.parting || way.is_related() || !way.lineage.has_lost_data()) continue;
+    if (witness == nullptr ||
+        way.parting->second.total_writes > witness->parting->second.total_writes)
+      witness = &way;
+  }
+  const bool is_taken = is_explained || witness != nullptr;
   for (WayOut& way : ways) {
-    if (!way.parting || way.is_related()) continue;
-    const bool is_witness = way.lineage.has_lost_data() && !std::exchange(is_taken, true);
-    const bool is_in_doubt = way.lineage.is_in_doubt() && !is_taken;
-    way.outweighs_member = way.outweighs_member && is_witness;
-    if (!is_witness && !is_in_doubt && (has_own || is_taken)) way.is_foreign = true;
+    if (!way.parting || way.is_related() || &way == witness) continue;
+    way.outweighs_member = false;
+    if (is_taken || (has_own && !way.lineage.is_in_doubt())) way.is_foreign = true;
   }
   const bool is_outweighed = std::ranges::any_of(ways, &WayOut::outweighs_member);
   const bool has_lost_data = std::ranges::any_of(

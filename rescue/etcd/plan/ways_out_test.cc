@@ -75,7 +75,8 @@ WayOut RestoreOfMore(std::string source, bool is_related) {
   parting.has_common_past = is_related;
   parting.second.writes = {80, 80};
   way.is_other_history = way.outweighs_member = !is_related;
-  way.lineage = {is_related ? Lineage::kWentBack : Lineage::kBeganAnew, /*has_witness_more=*/true};
+  way.lineage = {is_related ? Lineage::kWentBack : Lineage::kStartedOver,
+                 /*has_witness_more=*/true};
   if (!is_related) parting.first.writes = {3, 3};
   way.facts.loss.writes = parting.first.writes.at_least;
   return way;

@@ -99,14 +99,14 @@ def backups_go_on_after_a_wipe(lab):
     good = save(lab, "a", hours_ago=9)
     run_check(lab, 0)
     wipe(member)
-    check_names_loss(lab, "began anew", good)
+    check_names_loss(lab, "started over", good)
     lab.write("new", 2)
-    check_names_loss(lab, "began anew", good)
+    check_names_loss(lab, "started over", good)
     for hour, name in enumerate("bcde"):  # The last ones have more objects and higher revisions.
         lab.write("new-" + name, 20)
         renew(member, 20)
         save(lab, name, hours_ago=4 - hour)
-        check_names_loss(lab, "began anew", good)
+        check_names_loss(lab, "started over", good)
     os.utime(good, (time.time() - 90 * DAY,) * 2)
     check("lost" not in run_check(lab, 0), "a leftover raises an alarm")
 
@@ -201,7 +201,7 @@ def old_data_is_beside_a_member_that_serves(lab):
         lab.write("new-%d" % days, count)
         age_files(old, days)
         cause = first_cause(lab, member.data)
-        check(cause["summary"] == "etcd on m1 has lost data: it began anew with an empty database." and old in str(cause), str(cause))
+        check(cause["summary"] == "etcd on m1 has lost data: it started over with an empty database." and old in str(cause), str(cause))
         check("another place" in cause["note"] + cause["next"], "nothing says how to end the alarm")
     check("snapshot save" not in run_check(lab, 1), "a new snapshot is advised")
     member.stop()
@@ -221,6 +221,11 @@ def old_data_is_beside_a_member_that_serves(lab):
         lab.write("newest", count)
         cause = first_cause(lab, member.data)
         check(cause["code"] == "healthy" and old in cause["note"] and "restored on purpose" in cause["note"], str(cause))
+    member.stop()
+    cause = first_cause(lab, member.data)
+    check(cause["code"] == "stopped" and old in cause["note"], str(cause))
+    done = lab.rescue.run("plan", member.data, "--compact")
+    check(done.status == 0, done.describe())
 
 
 @scene(only=is_usual)

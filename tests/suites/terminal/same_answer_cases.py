@@ -53,7 +53,7 @@ SCENES = {
     "emptied-and-backup": Scene(["emptied", "new-backup"], RESTORES, "accept", "new", 0),
     "emptied-and-bad-backup": Scene(["emptied", "bad-backup"], "Restore the backup /dev/ubdb:/old.db", "accept"),
     "wiped-and-backup": Scene(["wiped", "new-backup"], "but a backup has more", "accept", "new", 0, "restore"),
-    "wiped-and-later-backups": Scene(["wiped", "later-backups"], "has lost data: it began anew", "accept", "new", 0, "restore"),
+    "wiped-and-later-backups": Scene(["wiped", "later-backups"], "has lost data: it started over", "accept", "new", 0, "restore"),
     "restored-and-backup": Scene(["restored", "new-backup"], "/new.db has that history, and is not used", status=0),
     "rescued-and-removed": Scene(["third", "rescued"], NEEDS_NOTHING, status=0),
     "rescued-and-majority": Scene(["third", "rescued", "intact"], NEEDS_NOTHING, status=0),

@@ -144,7 +144,7 @@ commands:
     advice: {cause: better-copy, if_yes: [stop, confirm, diagnose]}
     apply: in-use
     prints: |
-      etcd on m1 has lost data: it began anew with an empty database.
+      etcd on m1 has lost data: it started over with an empty database.
       evidence  keeping /var/lib/etcd/member.bak loses 14 keys under /data/; and
                 changes to 1 key under /data/. Keeping the current data loses 44 keys:
                 43 under /data/ and 1 under probe; and changes to 1 key under /data/
