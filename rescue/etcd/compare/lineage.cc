@@ -26,6 +26,15 @@ Fact IsRestoredSince(const Copy& member, const Copy& witness, const Parting& par
   return has_own_bump || has_whole_log ? Fact::Yes() : Fact::Unknown();
 }
 
+// A fork changes all later records, and corruption only some. If the witness's last write alone has
+// another value, nothing tells the two apart, and the comparison of the values names it.
+bool DiffersByCorruption(const Parting& parting) {
+  const OwnPart& theirs = parting.second;
+  if (parting.has_only_wrong_values || parting.only_differs) return theirs.writes.at_least == 0;
+  return parting.has_common_past && parting.different_number == theirs.total_writes + 1 &&
+         theirs.keys && theirs.keys->missing.count == 0 && theirs.keys->changed.count == 1;
+}
+
 // For a witness that has more than the member.
 Lineage ExplainDifference(const Copy& member, const Copy& witness, const Parting& parting,
                           Tie tie) {
@@ -58,10 +67,7 @@ LineageVerdict JudgeLineage(const Copy& member, const Copy& witness, const Parti
       .is_stranger = !is_related && tie == Tie::kNone && parting.first.total_writes > 0 &&
                      (parting.differs || !member.is_damaged())};
   if (verdict.is_stranger) return verdict;
-  // Corruption, and not the history, makes two values of the same write differ.
-  if (parting.has_only_wrong_values && parting.second.writes.at_least == 0) {
-    return {Lineage::kContinues};
-  }
+  if (DiffersByCorruption(parting)) return {Lineage::kContinues};
   // Without a common record, a later state of the same history may have replaced every key.
   const OwnPart& theirs = parting.second;
   if (!is_related && !parting.differs && parting.first.total_writes >= theirs.total_writes &&

@@ -87,6 +87,16 @@ TEST_CASE("WithoutTheBeginningOfTheWalAnotherHistoryIsUnknown") {
   CHECK(Describe(verdict, "m1").starts_with("it is unknown whether m1"));
 }
 
+TEST_CASE("ACorruptValueIsNoRollback") {
+  Branch backup;
+  backup.PutMany("/config/", 20);
+  for (const char* const key : {"/config/7", "/config/19"}) {
+    Branch later = backup;
+    later.PutMany("/new/", 3).Corrupt(key);
+    CHECK(Judge(Member(later, LogOrigin::kBootstrap), backup).lineage == Lineage::kContinues);
+  }
+}
+
 TEST_CASE("AnotherClustersBackupIsNoWitness") {
   const LineageVerdict verdict =
       Judge(Member(Cluster("new", 5), LogOrigin::kBootstrap), Cluster("old", 20), Tie::kNone);

@@ -222,6 +222,7 @@ def old_data_is_beside_a_member_that_serves(lab):
         cause = first_cause(lab, member.data)
         check(cause["code"] == "healthy" and old in cause["note"] and "restored on purpose" in cause["note"], str(cause))
     member.stop()
+    os.truncate(member.log, 0)  # The restarts above would look like a crash loop.
     cause = first_cause(lab, member.data)
     check(cause["code"] == "stopped" and old in cause["note"], str(cause))
     done = lab.rescue.run("plan", member.data, "--compact")

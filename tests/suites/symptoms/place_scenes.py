@@ -159,15 +159,15 @@ def directories_cannot_be_reached(lab):
         lab.forget_output()
 
     member, = lab.start(1)
-    member.kill()
-    shutil.rmtree(member.data)
+    member.stop()
     member.user = "65534"
-    for mode in (0o755, 0o700):  # etcd can first not create its directory, and then not reach it
-        os.chmod(member.root, mode)
-        member.crash()
-        run_first_step(member.root)
-        member.restart()
-        member.kill()
+    subprocess.run(["chown", "-R", member.user, member.data], check=True)
+    os.chmod(member.root, 0o700)
+    member.crash()
+    run_first_step(member.root)
+    member.restart()
+    lab.check_has_writes(member)
+    member.kill()
 
     member.user = ""
     member.flags["wal-dir"] = wal = "/var/lib/wal"

@@ -149,7 +149,7 @@ def play(scene, bench):
         text = converse(address, rescue + ["--power-off"] * is_rescued, scene.status, *dialogue[:bool(scene.word)])
         for statement in [scene.says, *statements(screens["What happened"]), *statements(screens.get("Confirm", ""))]:
             check(statement in text, f"the client does not say {statement!r}:\n{text}")
-        check((SUCCESS in text) == (scene.status == 0), "the guides' test of success is wrong:\n" + text)
+        check((SUCCESS in text) == (scene.status == 0 and scene.disks[0] != "restored"), "the guides' test of success is wrong:\n" + text)
         check(not re.search(r"[ (]-v\b|--from|--merge|--accept", text), "the client names an option that it lacks:\n" + text)
         if scene.keeps:
             check("was rescued on /dev/ubda" in text, "the result does not name the disk:\n" + text)
