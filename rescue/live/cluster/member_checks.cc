@@ -35,9 +35,12 @@ http::Client MakeProbeClient(const datadir::Target& target, bool is_peer_port,
 
 std::optional<std::pair<MemberStatus, std::string>> AskStatus(EtcdClient& client,
                                                               const Peer& peer) {
+  // The ID of a member that this node's data does not list is in that member's own list.
+  const raftlog::Member* const listed = FindByAddress(peer.members, peer.member);
+  const std::uint64_t id = peer.member.id == 0 && listed != nullptr ? listed->id : peer.member.id;
   for (const std::string& url : peer.client_urls) {
     const auto status = client.GetStatus(url);
-    if (status && status->cluster_id == peer.cluster_id && status->member_id == peer.member.id)
+    if (status && status->cluster_id == peer.cluster_id && status->member_id == id)
       return std::pair(*status, url);
   }
   return std::nullopt;

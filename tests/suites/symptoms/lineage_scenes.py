@@ -270,6 +270,22 @@ def one_backup_is_restored_on_two_nodes(lab):
 
 
 @scene(only=is_usual)
+def backup_does_not_give_way_to_an_empty_cluster(lab):
+    lab.is_aged = False
+    own, *others = members = lab.start(3)
+    backup = save(lab, "a")
+    for member in members:
+        member.kill()
+        shutil.rmtree(member.data)
+    for member in others:
+        member.start()
+    others[0].wait_ready()
+    check("that cluster is empty too" in first_cause(lab, own.data)["note"], "the empty cluster is not named")
+    done = lab.rescue.run("apply", own.data, "--from", backup, "--yes", "--json")
+    check(done.status == 7 and "but that cluster has no writes" in done.json()["error"]["message"], done.describe())
+
+
+@scene(only=is_usual)
 def data_comes_before_an_obstacle(lab):
     member = start_young(lab)
     member.stop()
