@@ -75,6 +75,7 @@ require_package(nlohmann_json nlohmann-json3-dev 3.11)
 require_package(yaml-cpp libyaml-cpp-dev 0.7)
 require_package(CLI11 libcli11-dev 2.1)
 require_package(ZLIB zlib1g-dev 1.2.13)
+require_modules(archive libarchive-dev 3.6 libarchive)
 require_modules(ncursesw libncurses-dev 6.4 ncursesw)
 require_modules(nghttp2 libnghttp2-dev 1.52 libnghttp2)
 require_modules(cares libc-ares-dev 1.18 libcares)
@@ -121,6 +122,7 @@ set_target_properties(PkgConfig::ncursesw PROPERTIES INTERFACE_COMPILE_OPTIONS "
 if(RESCUE_STATIC)
   # Debian's static libcrypto needs these.
   set_property(TARGET OpenSSL::Crypto APPEND PROPERTY INTERFACE_LINK_LIBRARIES ZLIB::ZLIB zstd)
+  set_property(TARGET PkgConfig::archive APPEND PROPERTY INTERFACE_LINK_LIBRARIES nettle lzma zstd lz4 bz2 ZLIB::ZLIB)
   # Debian has these only as shared libraries. Nothing that needs them is linked: see
   # NeedsFullProgram in rescue/common/base/base.h.
   foreach(shared cryptsetup mount devmapper tss2)

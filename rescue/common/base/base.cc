@@ -234,6 +234,18 @@ ssize_t Fill(std::span<std::byte> into, Read read) {
 
 }  // namespace
 
+bool WriteToAt(int fd, ByteView bytes, std::uint64_t offset) {
+  for (std::size_t done = 0; done < bytes.size();) {
+    const ssize_t put =
+        ::pwrite(fd, bytes.data() + done, bytes.size() - done, static_cast<off_t>(offset + done));
+    if (put < 0 && errno == EINTR) continue;
+    if (put == 0) errno = EIO;  // no progress would mean no end
+    if (put <= 0) return false;
+    done += static_cast<std::size_t>(put);
+  }
+  return true;
+}
+
 bool WriteTo(int fd, ByteView bytes) {
   while (!bytes.empty()) {
     const ssize_t count = ::write(fd, bytes.data(), bytes.size());

@@ -1,5 +1,6 @@
 #include "rescue/common/base/file.h"
 
+#include <filesystem>
 #include <ranges>
 
 namespace rescue {
@@ -78,6 +79,12 @@ std::string JoinPath(std::string_view directory, std::string_view name) {
 std::string ParentPath(std::string_view path) {
   const std::size_t slash = path.rfind('/');
   return slash == std::string_view::npos ? std::string() : std::string(path.substr(0, slash));
+}
+
+std::string CleanPath(std::string_view path) {
+  std::string clean = std::filesystem::path(path).lexically_normal().relative_path().string();
+  if (clean.ends_with('/')) clean.pop_back();
+  return clean == "." ? std::string() : clean;
 }
 
 std::string LastName(std::string_view path) {

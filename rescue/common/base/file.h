@@ -109,6 +109,8 @@ class ReadableFile {
   virtual std::optional<FileVersion> version() const { return std::nullopt; }
   // A hint that lets a disk fetch the range in few requests. It never fails.
   virtual void WillRead(const ByteRange& /*range*/) const {}
+  // The file below all wrappers that only forward its bytes.
+  virtual const ReadableFile& origin() const { return *this; }
   // Fills `into` from `offset`; the count is short only at the end of the file.
   virtual Result<std::size_t> ReadAt(std::uint64_t offset, std::span<std::byte> into) const = 0;
 };
@@ -127,6 +129,7 @@ class ForwardingFile : public ReadableFile {
   int descriptor() const override { return base_->descriptor(); }
   std::optional<FileVersion> version() const override { return base_->version(); }
   void WillRead(const ByteRange& range) const override { base_->WillRead(range); }
+  const ReadableFile& origin() const override { return base_->origin(); }
 
  protected:
   const std::unique_ptr<ReadableFile> base_;
@@ -223,6 +226,11 @@ class FileSystem : public FileView {
                                   std::uint64_t /*offset*/, std::uint64_t /*length*/) {
     return 0;
   }
+  // Gives a name to a temporary file that never had one, in place of CreateFile and a copy. Returns
+  // false for any other file, and for one on another file system.
+  virtual bool LinkUnnamed(const ReadableFile& /*file*/, std::string_view /*path*/) {
+    return false;
+  }
   // Starts to write out a range of a file without waiting for it: a hint. Nothing is durable by it.
   virtual void StartWriting(std::string_view /*path*/, std::uint64_t /*offset*/,
                             std::uint64_t /*length*/) {}
@@ -248,6 +256,8 @@ std::string JoinPath(std::string_view directory, std::string_view name);
 std::string ParentPath(std::string_view path);
 // "a/b/c" -> "c"; "c" -> "c".
 std::string LastName(std::string_view path);
+// "/a/./b//" -> "a/b"; "." -> "". A relative path may still begin with "..".
+std::string CleanPath(std::string_view path);
 // True for a path that the interfaces above accept.
 bool IsCleanPath(std::string_view path);
 

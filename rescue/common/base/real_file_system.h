@@ -42,6 +42,7 @@ class RealFileSystem final : public FileSystem {
   bool CopiesOnWrite() const override;
   std::uint64_t CopyRange(const ReadableFile& from, std::string_view path, std::uint64_t offset,
                           std::uint64_t length) override;
+  bool LinkUnnamed(const ReadableFile& file, std::string_view path) override;
   void StartWriting(std::string_view path, std::uint64_t offset, std::uint64_t length) override;
   Result<std::uint64_t> FreeSpace() const override;
   Result<DiskSpace> SpaceFor(std::uint32_t uid) const;

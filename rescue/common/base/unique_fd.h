@@ -33,6 +33,7 @@ ssize_t ReadFrom(int fd, std::span<std::byte> into);
 ssize_t ReadFromAt(int fd, std::span<std::byte> into, std::uint64_t offset);
 // Writes all of it, or gives false with errno.
 bool WriteTo(int fd, ByteView bytes);
+bool WriteToAt(int fd, ByteView bytes, std::uint64_t offset);
 // A whole file of the running system, for small ones; nothing when there is none. Errors: those of
 // FailErrno, also when it has more than `limit` bytes.
 Result<std::optional<Bytes>> ReadSmallFile(const std::string& path, std::size_t limit);

@@ -417,7 +417,9 @@ Result<ApplyOutcome> Apply(FileSystem& data, FileSystem& journals,
   ASSIGN_OR_RETURN(const auto present, FindJournals(journals, journal_directory));
   RETURN_IF_ERROR(RefuseUnfinished(data, present));
   ASSIGN_OR_RETURN(const Draft draft, DraftFor(data, edits, note));
-  ASSIGN_OR_RETURN(const SpaceNeed need, NeedOf(data, draft));
+  ASSIGN_OR_RETURN(SpaceNeed need, NeedOf(data, draft));
+  if (builder != nullptr && need.growth.size() == 1)
+    need.growth[0].bytes -= std::min(need.growth[0].bytes, builder->bytes_in_place());
   RETURN_IF_ERROR(CheckSpace(data, journals, journal_directory, need));
   RETURN_IF_ERROR(CheckWritable(data, draft.plan));
 

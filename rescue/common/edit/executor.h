@@ -71,6 +71,8 @@ class Builder {
   // of it durable at once afterwards. An error takes the whole change back, so what was built can
   // be judged here before anything else is touched.
   virtual Status Build(FileSystem& data, const BuildDirectory& edit) = 0;
+  // How many of the directory's bytes are on its file system already, and need no free space.
+  virtual std::uint64_t bytes_in_place() const { return 0; }
 };
 
 // One edit without journal and syncs: for files that nobody uses yet.

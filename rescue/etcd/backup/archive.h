@@ -1,43 +1,42 @@
-// A snapshot as it lies there: bare, compressed, or in an archive (k3s and RKE2 make a .zip of one
-// file, k0s and Charmed Kubernetes a .tar.gz). Told by its first bytes, whatever its name says.
+// Recognizes how a file is packed, by its first bytes, and reads archives with libarchive.
 #pragma once
 
 #include "rescue/etcd/backup/stored_object.h"
 
 namespace rescue::backup {
 
-// A compressed tar file has to be read to its end to see that it has only one snapshot.
-enum class ArchiveSearch { kAllEntries, kFirstSnapshot };
+struct Packing {
+  Compression compression = Compression::kNone;
+  bool is_archive = false;  // tar or zip, once it is decompressed
+  Bytes start;              // the first decompressed bytes; empty if they are corrupt
 
-// Where an archived data directory is to be unpacked, and the command that goes on from there.
-struct Unpacking {
-  std::string directory;  // must not exist; empty if the destination is unknown
-  StepCommand plan = RescueCommand("plan", "DIR");  // without --from
-
-  bool operator==(const Unpacking&) const = default;
+  bool is_packed() const { return is_archive || compression != Compression::kNone; }
 };
 
-// How to open the snapshot in a file; `limit` is left to the caller. `shown` is the file as the
-// operator named it. Errors (kUsage): "packed" for what has to be unpacked by another program, such
-// as an archive of several backups, with its steps; "not-etcd" for another database;
-// "data-directory" for an archive of one. With kAllEntries, also those of OpenObject if the archive's
-// checksum is wrong, unless the snapshot has a SHA-256 of its own.
-Result<OpenOptions> FindSnapshot(const ReadableFile& file, const std::string& name,
-                                 std::string_view shown,
-                                 ArchiveSearch search = ArchiveSearch::kAllEntries,
-                                 const Unpacking& unpacking = {});
+// Only zlib and LZW, which have no signature, are recognized by `name`. Messages call the file
+// `shown`. Errors (kUsage): "packed" if another program has to decrypt or unpack it; "not-etcd".
+Result<Packing> FindPacking(const ReadableFile& file, const std::string& name,
+                            std::string_view shown);
 
-// For a printed command: returns `wanted`, with a number appended if it exists on this machine.
-std::string UnusedPath(const std::string& wanted);
+// A regular file or a hard link.
+struct ArchiveEntry {
+  std::string path;                   // a clean one, whatever the archive says
+  std::string link;                   // the path of an earlier entry that has its content
+  std::optional<std::uint64_t> size;  // A zip file that is read as a stream may not state it.
+  TimeNs modified = 0;
+  ByteSource& content;
+};
 
-// Of the first bytes of a file: true for a backend of etcd.
+// Visits the entries until the visitor returns false. If it never does, the checksums of the whole
+// archive have been verified. Errors: those of OpenObject, and "packed".
+Status ForEachEntry(const ReadableFile& file, const Packing& packing, const std::string& shown,
+                    const std::function<Result<bool>(ArchiveEntry&)>& visit);
+
+// The part of OpenObject for xz, zstd, bzip2 and lz4.
+std::unique_ptr<ByteSource> OpenWithLibarchive(const ReadableFile& file, OpenOptions options);
+
+// Return true for the first bytes of an etcd database, and of a delta snapshot.
 bool StartsAsBackend(ByteView first_bytes);
-
-// Error kUsage "data-directory", whose only step is the command that prints how to use that data.
-std::unexpected<Error> IsDataDirectory(std::string_view shown);
-
-// A copied data directory, or its member/, is not restored like a snapshot, because that would drop
-// the writes in its WAL. Error: as IsDataDirectory.
-Status RefuseDataDirectory(const FileView& files, const std::string& path, std::string_view shown);
+bool StartsAsDelta(ByteView first_bytes);
 
 }  // namespace rescue::backup

@@ -1,13 +1,17 @@
 #include "rescue/etcd/backup/archive.h"
 
+#include <archive.h>
+#include <archive_entry.h>
 #include <zlib.h>
 
 #include <catch2/catch_test_macros.hpp>
+#include <catch2/generators/catch_generators.hpp>
 
 #include "rescue/common/base/real_file_system.h"
 #include "rescue/etcd/backup/restore_source.h"
 #include "rescue/etcd/backup/store_testing.h"
 #include "rescue/etcd/backup/survey.h"
+#include "tests/support/memory_file_system.h"
 
 namespace rescue::backup {
 namespace {
@@ -76,20 +80,35 @@ Bytes Zip(const std::string& name, ByteView content, bool deflated = true, unsig
   return Zip(Entries{{name, ToBytes(content)}}, deflated, flags);
 }
 
-Bytes Tar(const Entries& files) {
-  Bytes tar;
+Bytes Pack(const Entries& files, int format, int filter) {
+  Bytes packed(4 * kMiB);
+  std::size_t size = 0;
+  archive* const writer = archive_write_new();
+  REQUIRE(archive_write_set_format(writer, format) == ARCHIVE_OK);
+  REQUIRE(archive_write_add_filter(writer, filter) == ARCHIVE_OK);
+  if (filter == ARCHIVE_FILTER_XZ) archive_write_set_options(writer, "compression-level=0");
+  archive_write_set_bytes_in_last_block(writer, 1);
+  REQUIRE(archive_write_open_memory(writer, packed.data(), packed.size(), &size) == ARCHIVE_OK);
   for (const auto& [name, content] : files) {
-    std::string header(512, '\0');
-    header.replace(0, name.size(), name);
-    header.replace(124, 11, fmt::format("{:011o}", content.size()));
-    header[156] = '0';
-    header.replace(257, 5, "ustar");
-    Append(tar, AsBytes(header));
-    Append(tar, content);
-    tar.resize((tar.size() + 511) / 512 * 512);
+    archive_entry* const entry = archive_entry_new();
+    archive_entry_set_pathname(entry, name.c_str());
+    archive_entry_set_filetype(entry, AE_IFREG);
+    archive_entry_set_size(entry, std::ssize(content));
+    REQUIRE(archive_write_header(writer, entry) >= ARCHIVE_WARN);
+    REQUIRE(archive_write_data(writer, content.data(), content.size()) == std::ssize(content));
+    archive_entry_free(entry);
   }
-  tar.resize(tar.size() + 1024);
-  return tar;
+  REQUIRE(archive_write_free(writer) == ARCHIVE_OK);
+  packed.resize(size);
+  return packed;
+}
+
+Bytes Tar(const Entries& files) {
+  return Pack(files, ARCHIVE_FORMAT_TAR_GNUTAR, ARCHIVE_FILTER_NONE);
+}
+
+Bytes Filtered(const Bytes& content, int filter) {
+  return Pack({{"content", content}}, ARCHIVE_FORMAT_RAW, filter);
 }
 
 // A copy of member/snap/db, which has no SHA-256.
@@ -99,12 +118,12 @@ Bytes CopiedDatabase(unsigned writes = 3) {
   return full;
 }
 
-Result<Bytes> SnapshotIn(const Bytes& archive) {
-  const auto file = rescue::testing::MemoryFile(archive);
-  ASSIGN_OR_RETURN(OpenOptions options, FindSnapshot(*file, "a", "a"));
-  constexpr std::size_t kLimit = 128 * kKiB;
-  if (options.plain == Piece{}) options.limit = kLimit;
-  return OpenObject(*file, options)->ReadUpTo(kLimit);
+Result<Bytes> SnapshotIn(const Bytes& archive, const ScratchPlace& place = {}) {
+  rescue::testing::MemoryFileSystem stored;
+  stored.AddFile("a", archive);
+  const BackupFiles files(stored, std::make_shared<UnpackCache>(place));
+  ASSIGN_OR_RETURN(const auto file, OpenFull(files, "a"));
+  return ReadExactly(*file, 0, file->size());
 }
 
 struct Lying {
@@ -115,7 +134,7 @@ struct Lying {
     rescue::testing::WriteFileBytes(directory.path() / path, content);
   }
   Result<std::uint64_t> Restored(const std::string& path) const {
-    ASSIGN_OR_RETURN(const auto view, RealFileSystem::OpenRoot(directory.path().string()));
+    ASSIGN_OR_RETURN(const auto view, testing::OpenBackupFiles(directory.path().string()));
     ASSIGN_OR_RETURN(const Source source, OpenSource(*view, path, "/b/" + path, {}));
     ASSIGN_OR_RETURN(const Verified verified, Verify(source));
     return verified.revision;
@@ -144,111 +163,124 @@ TEST_CASE("ASnapshotIsTakenAsItLiesThereWhateverItsName") {
     INFO(path);
     CHECK(folder.Restored(path) == 21U);
     // As the command `backups` looks at it.
-    const auto view = RealFileSystem::OpenRoot(folder.directory.path().string());
+    const auto view = testing::OpenBackupFiles(folder.directory.path().string());
     const auto plain = OpenFull(**view, path);
     REQUIRE(plain);
     CHECK((*plain)->size() == full.size());
   }
 }
 
-TEST_CASE("WhatIsNotTakenIsNamedWithTheCommandThatUnpacksIt") {
-  const History history = testing::SampleHistory(5);
-  const Bytes full = testing::FullContent(history, 6);
+TEST_CASE("EveryFormatIsReadInEveryCompression") {
+  const Bytes database = CopiedDatabase();
+  const Entries entries = {{"notes", Bytes(700)},
+                           {std::string(120, 'd') + "/M\u00e4rz.db", database}};
+  const int filter = GENERATE(ARCHIVE_FILTER_NONE, ARCHIVE_FILTER_GZIP, ARCHIVE_FILTER_XZ,
+                              ARCHIVE_FILTER_ZSTD, ARCHIVE_FILTER_BZIP2, ARCHIVE_FILTER_LZ4);
+  CAPTURE(filter);
+  const Entries short_name = {{"db", database}};
+  for (const Bytes& content :
+       {database, Tar(entries), Pack(entries, ARCHIVE_FORMAT_TAR_PAX_INTERCHANGE, 0),
+        Pack(short_name, ARCHIVE_FORMAT_TAR_USTAR, 0), Zip(entries, true, 8 | 0x800),
+        Zip(entries, false, 0)}) {
+    CHECK(SnapshotIn(Filtered(content, filter)) == database);
+  }
+  CHECK_FALSE(SnapshotIn(Pack(short_name, ARCHIVE_FORMAT_CPIO_POSIX, ARCHIVE_FILTER_GZIP)));
+}
+
+TEST_CASE("WhatCannotBeReadIsRefusedWithItsCause") {
+  const Bytes full = testing::FullContent(testing::SampleHistory(5), 6);
   const Lying folder;
-  folder.Add("a.xz", AsBytes("\xFD"
-                             "7zXZ and more"));
-  folder.Add("a b.db", AsBytes("\x28\xB5\x2F\xFD and more"));
-  folder.Add("a.gpg", AsBytes("\x8C\x0D\x04 and more"));
+  folder.Add("a b.gpg", AsBytes("\x8C\x0D\x04 and more"));
   folder.Add("login.html", AsBytes("<html>Log in</html>"));
   folder.Add("locked.zip", Zip("a.db", full, true, 9));
   folder.Add("state.db", AsBytes("SQLite format 3 and more"));
-  folder.Add("member.tar.gz", Deflate(Tar({{"etcd/member/snap/db", full}}), kGzipWindow));
   folder.Add("empty.tar.gz", Deflate(Tar({{"README", Bytes(3)}}), kGzipWindow));
-  CHECK(folder.Refusal("a.xz").hint.text().ends_with("xz -dk /b/a.xz"));
-  CHECK(folder.Refusal("a b.db").hint.text().ends_with("zstd -dk '/b/a b.db'"));
-  CHECK(folder.Refusal("a.gpg").hint.text().ends_with("gpg -o snapshot.db -d /b/a.gpg"));
+  folder.Add("twice", Deflate(Filtered(full, ARCHIVE_FILTER_ZSTD), kGzipWindow));
+  Bytes nested = full;
+  for (int i = 0; i < 5; ++i) nested = Zip("etcd.zip", nested);
+  folder.Add("nested", nested);
+  CHECK(folder.Refusal("a b.gpg").hint.text().ends_with("gpg -o snapshot.db -d '/b/a b.gpg'"));
   CHECK(
       folder.Refusal("login.html").message.ends_with("this is a text file, not an etcd database"));
-  CHECK(folder.Refusal("locked.zip").message.find("a password") != std::string::npos);
+  CHECK(folder.Refusal("locked.zip").message.contains("a password"));
   CHECK(folder.Refusal("state.db").code == "not-etcd");
-  CHECK(folder.Refusal("member.tar.gz").hint.text().ends_with("plan DIR --from /b/member.tar.gz"));
   CHECK(folder.Refusal("empty.tar.gz").code == "no-backup");
-  folder.Add("copy/member/snap/db", full);
-  CHECK(folder.Refusal("copy").hint.text().ends_with("plan DIR --from /b/copy"));
-  CHECK(folder.Refusal("copy/member").code == "data-directory");
-  // Kubespray's backup has both.
-  folder.Add("copy/snapshot.db", testing::FullContent(history, 5));
-  CHECK(folder.Restored("copy") == 5U);
+  CHECK(folder.Refusal("twice").message.ends_with("compressed twice"));
+  CHECK(folder.Refusal("nested").message.ends_with("nested too deeply"));
 }
 
-TEST_CASE("AnArchivedDataDirectoryIsUnpackedIntoANewDirectory") {
-  const Bytes database = CopiedDatabase();
-  const Unpacking unpacking = {"/d.new", RescueCommand("plan", "/d")};
-  const std::pair<std::string, std::string> cases[] = {{"snap/db", "/d.new"},
-                                                       {"./snap/db", "/d.new"},
-                                                       {"member/snap/db", "/d.new/member"},
-                                                       {"/a/member/snap/db", "/d.new/a/member"},
-                                                       {"../member/snap/db", "/d.new/member"}};
-  for (const auto& [name, member] : cases) {
-    INFO(name);
-    const Entries entries = {{ParentPath(name) + "/0000000000000009.snap.db", database},
-                             {name, database}};
-    for (const Bytes& archive : {Tar(entries), Deflate(Tar(entries), kGzipWindow), Zip(entries)}) {
-      const auto found = FindSnapshot(*rescue::testing::MemoryFile(archive), "a", "/b/a b",
-                                      ArchiveSearch::kAllEntries, unpacking);
-      REQUIRE_FALSE(found);
-      CHECK(found.error().code == "data-directory");
-      const Steps& steps = found.error().steps;
-      REQUIRE(steps.size() == 2);
-      CHECK(steps[0].command.text() == (archive[0] == std::byte{'P'}
-                                            ? "mkdir -m 700 /d.new && unzip -q '/b/a b' -d /d.new"
-                                            : "mkdir -m 700 /d.new && tar -xf '/b/a b' -C /d.new"));
-      CHECK(steps[1].command.text() == "etcd-rescue plan /d --from " + member);
-    }
-  }
-  CHECK(SnapshotIn(Zip("member\\snap\\db", database)).error().code == "data-directory");
-  CHECK(SnapshotIn(Tar({{"etcd-snap/db", database}})) == database);
+TEST_CASE("AnArchiveIsADirectoryOfBackups") {
+  const History history = testing::SampleHistory(20);
+  const auto full = [&](std::uint64_t revision) { return testing::FullContent(history, revision); };
+  const Lying folder;
+  folder.Add("nights.tar", Tar({{"b/etcd-2026-12-21.db", full(11)},
+                                {"b/etcd-2026-12-23.db.zip", Zip("x", full(21))},
+                                {"b/etcd-2026-12-22.db.gz", Deflate(full(15), kGzipWindow)}}));
+  CHECK(folder.Restored("nights.tar") == 21U);
+  CHECK(folder.Restored("nights.tar/b/etcd-2026-12-22.db.gz") == 15U);
+  folder.Add("store.zip",
+             Zip({{"v2/Full-00000000-00000011-100", full(11)},
+                  {"v2/Incr-00000012-00000021-101", testing::DeltaContent(history, 12, 21)}}));
+  CHECK(folder.Restored("store.zip") == 21U);
+  folder.Add("joined.tar", [&] {
+    Bytes both = Tar({{"etcd-2026-12-21.db", full(11)}});
+    Append(both, Tar({{"etcd-2026-12-22.db", full(15)}}));
+    return both;
+  }());
+  CHECK(folder.Restored("joined.tar") == 15U);
+  folder.Add("two.tar", Tar({{"../main/a.db", full(11)}, {"/events/a.db", full(21)}}));
+  CHECK(folder.Refusal("two.tar").retry ==
+        std::vector<CommandOption>{{"--from", "/b/two.tar/events"}, {"--from", "/b/two.tar/main"}});
+}
+
+TEST_CASE("AnArchiveIsUnpackedOnceAndOnlyAsFarAsItIsNeeded") {
+  const Bytes full = testing::FullContent(testing::SampleHistory(20), 21);
+  const Lying folder;
+  folder.Add("a.zip", Zip({{"a.db", full}, {"b.db", full}, {"image.iso", Bytes(kMiB)}}));
+  const bool names_entry = GENERATE(false, true);
+  int room_checks = 0;
+  const auto cache = std::make_shared<UnpackCache>();
+  cache->place.memory = [&] { return ++room_checks, kGiB; };
+  cache->wanted = names_entry ? "a.zip/b.db" : "a.zip";
+  const auto files = testing::OpenBackupFiles(folder.directory.path().string(), cache).value();
+  CHECK(files->List("a.zip").value().size() == (names_entry ? 1 : 2));
+  const int after_unpacking = room_checks;
+  CHECK(Verify(OpenSource(*files, cache->wanted, "a.zip", {}).value()));
+  CHECK(room_checks == after_unpacking);
+}
+
+TEST_CASE("WithoutRoomOnlyGzipIsReadAndTheRefusalHasTheWholeSize") {
+  const Bytes full = testing::FullContent(testing::SampleHistory(20), 21);
+  const ScratchPlace place{.memory = [&] { return full.size() / 2; }};
+  CHECK(SnapshotIn(Deflate(full, kGzipWindow), place) == full);
+  CHECK(SnapshotIn(Filtered(full, ARCHIVE_FILTER_ZSTD), place).error().code == "no-memory");
+  const Error refusal = SnapshotIn(Zip({{"a.db", full}, {"b.db", full}}), place).error();
+  CHECK(refusal.message.ends_with(FormatSize(2 * full.size() * 10 / 9) + " needed"));
 }
 
 TEST_CASE("AFlippedBitInAnArchiveIsRefusedOrHarmless") {
   const Bytes database = CopiedDatabase();
   const Entries one = {{"db", database}, {"notes", Bytes(700)}};
-  const Entries two = {{"a", database}, {"b", CopiedDatabase(4)}};
-  const Entries member = {{"snap/db", database}};
-  // Only `one` can be restored as it is. The others would lose the newer database, or the WAL.
-  for (const Entries* const entries : {&one, &two, &member}) {
-    for (Bytes archive : {Deflate(Tar(*entries), kGzipWindow), Zip(*entries),
-                          Zip(*entries, /*deflated=*/false, /*flags=*/0)}) {
-      REQUIRE(SnapshotIn(archive).has_value() == (entries == &one));
+  const Entries two = {{"2026-12-21", CopiedDatabase(2)}, {"2026-12-22", database}};
+  for (const Entries* const entries : {&one, &two}) {
+    for (Bytes archive :
+         {Deflate(Tar(*entries), kGzipWindow), Zip(*entries), Zip(*entries, /*deflated=*/false, 0),
+          Filtered(Tar(*entries), ARCHIVE_FILTER_XZ),
+          Filtered(Tar(*entries), ARCHIVE_FILTER_LZ4)}) {
+      REQUIRE(SnapshotIn(archive) == database);
       constexpr std::size_t kEnds = 160;  // The headers are there. The middle is sampled.
-      std::size_t wrong = 0;
+      std::vector<std::size_t> wrong;
       for (std::size_t at = 0; at < archive.size(); ++at) {
         const bool is_header = at < kEnds || archive.size() - at < kEnds;
         if (!is_header && at % (archive.size() / 50 + 1) != 0) continue;
         const std::byte bit = std::byte{1} << (at % 8);
         archive[at] ^= bit;
         const auto read = SnapshotIn(archive);
-        if (read && StartsAsBackend(*read) && (entries != &one || *read != database)) ++wrong;
+        if (read && StartsAsBackend(*read) && *read != database) wrong.push_back(at);
         archive[at] ^= bit;
       }
-      CAPTURE(entries->front().first, archive.size());
-      CHECK(wrong == 0);
-    }
-  }
-}
-
-TEST_CASE("ASnapshotWithItsOwnChecksumDoesNotNeedTheArchives") {
-  const Bytes full = testing::FullContent(testing::SampleHistory(3), 4);
-  for (const Bytes& content : {full, CopiedDatabase()}) {
-    Bytes tar = Tar({{"db", content}});
-    tar.resize(tar.size() + 8 * kKiB);
-    Bytes gzip = Deflate(tar, kGzipWindow);
-    gzip[gzip.size() - 8] ^= std::byte{1};
-    Bytes zip = Zip("db", content);
-    zip[AsText(zip).rfind("PK\x01\x02") + 16] ^= std::byte{1};
-    for (const Bytes& archive : {gzip, zip}) {
-      const auto read = SnapshotIn(archive);
-      CHECK((content == full ? read == full : !read && read.error().code == "object-corrupt"));
+      CAPTURE(entries->front().first, archive.size(), wrong);
+      CHECK(wrong.empty());
     }
   }
 }
@@ -265,19 +297,13 @@ TEST_CASE("ZerosMayFollowTheLastGzipMember") {
   }
 }
 
-TEST_CASE("OnlyAnArchiveThatIsCutAfterItsSnapshotIsWorthUnpacking") {
+TEST_CASE("AnArchiveThatIsCutAfterItsSnapshotMayHaveLostANewerOne") {
   const Bytes full = testing::FullContent(testing::SampleHistory(3), 4);
   const Entries entries = {{"db", full}, {"notes", ToBytes(ByteView(full).last(full.size() - 1))}};
-  const std::pair<Bytes, std::string> cases[] = {
-      {Deflate(Tar(entries), kGzipWindow), "tar -xf a -C unpacked"},
-      {Zip(entries), "gzip -dc < a > unpacked/snapshot.db"}};
-  for (const auto& [archive, command] : cases) {
-    const auto late = SnapshotIn(ToBytes(ByteView(archive).first(archive.size() - 60)));
-    REQUIRE_FALSE(late);
-    REQUIRE(late.error().steps.size() == 2);
-    CHECK(late.error().steps[0].command.text() == "mkdir -m 700 unpacked && " + command);
-    const auto early = SnapshotIn(ToBytes(ByteView(archive).first(archive.size() / 3)));
-    CHECK((!early && early.error().steps.empty()));
+  for (const Bytes& archive : {Deflate(Tar(entries), kGzipWindow), Zip(entries),
+                               Filtered(Tar(entries), ARCHIVE_FILTER_XZ)}) {
+    const auto read = SnapshotIn(ToBytes(ByteView(archive).first(archive.size() * 9 / 10)));
+    CHECK((!read && read.error().kind == ErrorKind::kDataDamaged));
   }
 }
 
@@ -311,7 +337,7 @@ TEST_CASE("SnapshotsOfTwoClustersInOneFolderAreNamed") {
     folder.Add("etcd-main-2026-12-20.db", testing::FullContent(main, 21));
     folder.Add("etcd-2026-12-21.db", is_other ? testing::FullContent(events, events.revision())
                                               : testing::FullContent(main, 15));
-    const auto view = RealFileSystem::OpenRoot(folder.directory.path().string());
+    const auto view = testing::OpenBackupFiles(folder.directory.path().string());
     const auto source = OpenSource(**view, "", "/b", {});
     CHECK(source.has_value() != is_other);
     if (!is_other) continue;
@@ -369,7 +395,7 @@ TEST_CASE("ADamagedArchiveIsRefusedNeverWorse") {
         return;
       }
       CHECK(*restored == 4U);
-      const auto view = RealFileSystem::OpenRoot(folder.directory.path().string()).value();
+      const auto view = testing::OpenBackupFiles(folder.directory.path().string()).value();
       const auto unpacked = OpenFull(*view, "a");
       REQUIRE(unpacked);
       Bytes content((*unpacked)->size());

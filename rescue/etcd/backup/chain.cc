@@ -2,6 +2,9 @@
 
 #include <tuple>
 
+#include "rescue/common/base/step_list.h"
+#include "rescue/etcd/backup/backup_files.h"
+
 namespace rescue::backup {
 namespace {
 
@@ -56,7 +59,8 @@ class Deltas {
     chain.reachable = std::max(held.value_or(0), full.name.last);
     const StoreObject* before = &chain.full;
     Objects open;  // those that start early enough
-    auto next = by_start_.begin();
+    // The WAL of a copy takes the place of deltas.
+    auto next = full.is_copy ? by_start_.end() : by_start_.begin();
     while (true) {
       for (; next != by_start_.end() && (*next)->name.start <= chain.reachable + 1; ++next) {
         open.push_back(*next);
@@ -134,7 +138,9 @@ Result<Chain> ChainOf(const Deltas& deltas, const StoreObject& full, const Conte
                        !chain.deltas.empty() && !chain.gap;
   if (!contents.held || by_name) return chain;
   ASSIGN_OR_RETURN(const std::uint64_t held, contents.held(full));
-  return deltas.Follow(full, held);
+  chain = deltas.Follow(full, held);
+  if (contents.damage) chain.damage = contents.damage(full);
+  return chain;
 }
 
 // The object that brings a chain to this revision.
@@ -158,7 +164,7 @@ class Choice {
   Choice(const Deltas& deltas, const Contents& contents) : deltas_(deltas), contents_(contents) {}
 
   Status Consider(const StoreObject& full) {
-    const bool is_packed = full.name.compression != Compression::kNone;
+    const bool is_packed = full.is_slow_to_open();
     if (best_ && full.is_loose && is_packed && read_ > kMostRead) return {};
     if (best_ && !full.is_loose && (!MayBeBetter(full) || ++left_ > kMostLeft)) return {};
     if (is_packed && full.is_loose) read_ += full.size;
@@ -184,7 +190,13 @@ class Choice {
       const bool is_later = IsLater(each.object, chain.full);
       const bool may_have_more = each.object.is_loose || each.object.name.last > chain.reachable;
       // What it holds is not known, and it may be what is looked for.
-      if (IsReadError(each.reason) && is_later && may_have_more) return Fail(each.reason);
+      const bool lacks_room = each.reason.code == "no-space" || each.reason.code == "no-memory";
+      if ((IsReadError(each.reason) || lacks_room) && is_later && may_have_more)
+        return Fail(each.reason);
+      if (!is_later && (IsUnread(each.reason) || each.object.is_copy)) {
+        chain.warnings.push_back(fmt::format("{} seems older, but could not be compared: {}",
+                                             each.object.path, each.reason.message));
+      }
       if (!is_later && each.object.name.last > chain.reachable &&
           (highest == nullptr || each.object.name.last > highest->object.name.last)) {
         highest = &each;
@@ -197,8 +209,9 @@ class Choice {
     }
     if (newest_->full.is_loose && newest_->full.name.created > chain.full.name.created) {
       chain.warnings.push_back(
-          fmt::format("skipped {}, which has a later timestamp but only reaches revision {}",
-                      newest_->full.path, newest_->reachable));
+          fmt::format("skipped {}, which has a later timestamp but {}only reaches revision {}",
+                      newest_->full.path, newest_->damage.empty() ? "" : "is corrupt, and ",
+                      newest_->reachable));
     }
     if (other_) {
       chain.warnings.push_back(
@@ -290,22 +303,32 @@ class Choice {
                 ? "another cluster (a newer cluster later saved its backups to the same location)"
                 : "a diverged history (etcd was later restored to an older state)";
       }
-    } else if (chain.reachable > best_->reachable) {
-      best_ = std::move(chain);
+      return {};
     }
-    return {};
+    const auto rank = [](const Chain& one) { return std::pair(one.reachable, one.damage.empty()); };
+    if (rank(chain) > rank(*best_)) std::swap(*best_, chain);
+    if (best_->damage.empty() || !chain.damage.empty()) return {};
+    return AskWhich(fmt::format("{} has the most recent writes, but is corrupt, and may lack keys "
+                                "that {} has",
+                                Describe(*best_), Describe(chain)),
+                    *best_, chain);
   }
 
   Status AskWhich(const std::string& doubt, const Chain& one, const Chain& other) const {
-    return Fail(ErrorKind::kUsage, "several-clusters", "choose a backup: " + doubt,
-                Offer("[specify which backup to use: {} or {}]", OptionFor(one), OptionFor(other)));
+    return WithRetry(
+        Fail(ErrorKind::kUsage, "several-clusters", "choose a backup: " + doubt,
+             Offer("[specify which backup to use: {} or {}]", OptionFor(one), OptionFor(other))),
+        {ChoiceOf(one), ChoiceOf(other)});
   }
 
   // How it is asked for.
+  CommandOption ChoiceOf(const Chain& chain) const {
+    if (!chain.full.is_loose) return {"--to-revision", std::to_string(chain.reachable)};
+    return {"--from", contents_.name ? contents_.name(chain.full) : chain.full.path};
+  }
   Prose OptionFor(const Chain& chain) const {
-    if (!chain.full.is_loose) return Offer("<--to-revision> {}", chain.reachable);
-    return Offer("<--from> {}",
-                 ShellWord(contents_.name ? contents_.name(chain.full) : chain.full.path));
+    const std::string value = ShellWord(ChoiceOf(chain).value);
+    return chain.full.is_loose ? Offer("<--from> {}", value) : Offer("<--to-revision> {}", value);
   }
 
   const Deltas& deltas_;

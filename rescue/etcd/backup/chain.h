@@ -34,6 +34,7 @@ struct Chain {
   std::uint64_t reachable = 0;          // last revision without a hole
   std::uint64_t newest = 0;             // last revision that any object of this chain names
   std::uint64_t target = 0;             // the revision to end with: `reachable`, or the wanted one
+  std::string damage;                   // as in DataCopy, if `full` is one
   std::vector<PassedOver> passed_over;  // fulls that are damaged or cannot be read
   std::vector<Prose> warnings;          // one line each
 };
@@ -50,6 +51,8 @@ struct Contents {
   std::function<Result<std::uint64_t>(const StoreObject& full)> held = {};
   std::function<Result<etcd::KeyMatch>(const StoreObject& one, const StoreObject& other)> compare =
       {};
+  // Why a copied data directory lacks older writes; empty if it does not.
+  std::function<std::string(const StoreObject& full)> damage = {};
   // How --from names an object; by default its path.
   std::function<std::string(const StoreObject& object)> name = {};
 };

@@ -192,7 +192,7 @@ TEST_CASE("ACompactionJobThatEndedAfterNewerDeltasHidesNone") {
 // Stores whose objects are read where names leave a question.
 struct BackupFolder {
   StoreFolder files;
-  std::unique_ptr<RealFileSystem> view = RealFileSystem::OpenRoot(files.path().string()).value();
+  std::shared_ptr<const FileView> view = testing::OpenBackupFiles(files.path().string()).value();
 
   Result<Chain> Chosen() const {
     const Contents contents = ReadContents(*view, "", "/b");

@@ -13,9 +13,9 @@ constexpr std::uint64_t kSmallDatabase = 32 * kMiB;
 constexpr std::uint64_t kMemberOverhead = 128 * kKiB;
 
 Result<bool> IsPlainLocalFile(const Source& source) {
-  if (!source.base.is_bare()) return false;
-  ASSIGN_OR_RETURN(const auto file, source.files->Open(source.base_path));
-  return file->descriptor() >= 0;
+  if (source.base.is_stream && source.in_store) return false;
+  ASSIGN_OR_RETURN(const auto file, OpenPlainBase(source));
+  return source.base.copy || file->descriptor() >= 0;
 }
 
 Status AddDeltas(const Source& source, const ReadableFile& base, etcd::LiveRecordFinder& finder) {

@@ -1,6 +1,6 @@
 // A restore with option `compact`.
 //
-// A local, uncompressed snapshot is compacted straight from where it is, and needs free space only
+// A local snapshot that is plain or unpacked, or a copy, is compacted straight from where it is, and needs free space only
 // for the result. Any other backup is first restored to a temporary file: a compaction reads pages
 // in the order of the tree, which is too slow through a decompressor or over a network.
 #pragma once

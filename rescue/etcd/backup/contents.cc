@@ -3,9 +3,10 @@
 #include <deque>
 
 #include "rescue/common/base/watched_view.h"
+#include "rescue/etcd/backup/chain.h"
 #include "rescue/etcd/backup/events.h"
+#include "rescue/etcd/backup/full.h"
 #include "rescue/etcd/backup/keyspace_writer.h"
-#include "rescue/etcd/backup/survey.h"
 #include "rescue/etcd/bolt/database.h"
 #include "rescue/etcd/mvcc/key_record.h"
 
@@ -19,6 +20,8 @@ struct OpenSnapshot {
   std::unique_ptr<ReadableFile> file;
   std::optional<bolt::Database> database;
   etcd::RevisionBounds bounds;
+  std::uint64_t revision = 0;  // with the WAL of a copy
+  std::string damage;          // of a copy
 };
 
 // The writes that two objects are compared by: the last ones that both should have.
@@ -73,7 +76,12 @@ class Snapshots {
 
   Result<std::uint64_t> Held(const StoreObject& full) {
     ASSIGN_OR_RETURN(const auto snapshot, Open(full));
-    return snapshot->bounds.latest;
+    return snapshot->revision;
+  }
+
+  std::string Damage(const StoreObject& full) {
+    const auto snapshot = Open(full);
+    return snapshot ? (*snapshot)->damage : "";
   }
 
   Result<etcd::KeyMatch> Compare(const StoreObject& one, const StoreObject& other) {
@@ -120,8 +128,11 @@ class Snapshots {
 
   Status Read(OpenSnapshot& snapshot) const {
     const std::string& path = snapshot.object.path;
-    ASSIGN_OR_RETURN(snapshot.file, OpenFull(*snapshot.files, path, Name(snapshot.object)));
-    ASSIGN_OR_RETURN(const auto found, JudgeSnapshot(*snapshot.file, {.read = false}));
+    ASSIGN_OR_RETURN(const Full full, FindFull(*snapshot.files, path, Name(snapshot.object)));
+    ASSIGN_OR_RETURN(snapshot.file, full.Open(*snapshot.files));
+    ASSIGN_OR_RETURN(const auto found, full.Judge(*snapshot.file, {.read = false}));
+    snapshot.revision = found.revision;
+    if (full.copy) snapshot.damage = full.copy->damage;
     if (found.verdict != Verdict::kNoTrailer) {
       RETURN_IF_ERROR(
           Accept(found, {.hash_mismatch = true, .in_store = !snapshot.object.is_loose}, path));
@@ -164,6 +175,7 @@ Contents ReadContents(const FileView& files, std::string root, std::string named
       .held = [snapshots](const StoreObject& full) { return snapshots->Held(full); },
       .compare = [snapshots](const StoreObject& one,
                              const StoreObject& other) { return snapshots->Compare(one, other); },
+      .damage = [snapshots](const StoreObject& full) { return snapshots->Damage(full); },
       .name = [snapshots](const StoreObject& object) { return snapshots->Name(object); }};
 }
 

@@ -19,7 +19,7 @@ constexpr std::uint64_t kAheadOfHash = 32 * kMiB;
 // short-lived threads on the core that has started them.
 class TrailingHash {
  public:
-  TrailingHash(const FileView& files, const std::string& path) : files_(files), path_(path) {}
+  explicit TrailingHash(const CopyTarget& target) : target_(target) {}
   TrailingHash(const TrailingHash&) = delete;
   TrailingHash& operator=(const TrailingHash&) = delete;
   ~TrailingHash() { Publish(kEnd); }
@@ -27,7 +27,7 @@ class TrailingHash {
   void Reach(std::uint64_t written) {
     if (written < kWriteBehind) return;
     if (!thread_.valid()) {
-      thread_ = std::async([this, copy = files_.Open(path_)] {
+      thread_ = std::async([this, copy = target_.Open()] {
         if (copy) Follow(**copy);
       });
     }
@@ -38,12 +38,12 @@ class TrailingHash {
     }
   }
 
-  Result<Copied> Finish(std::uint64_t size) {
+  Result<Digested> Finish(std::uint64_t size) {
     Publish(kEnd);
     if (thread_.valid()) thread_.get();
-    ASSIGN_OR_RETURN(const auto copy, files_.Open(path_));
+    ASSIGN_OR_RETURN(const auto copy, target_.Open());
     RETURN_IF_ERROR(HashUpTo(*copy, size));
-    return Copied{digest_.Finish(), encryption_.provider()};
+    return Digested{digest_.Finish(), encryption_.provider()};
   }
 
  private:
@@ -81,8 +81,7 @@ class TrailingHash {
     return {};
   }
 
-  const FileView& files_;
-  const std::string& path_;
+  const CopyTarget& target_;
   SnapshotDigest digest_;
   EncryptionFinder encryption_;
   ReadBuffer buffer_{kPiece};
@@ -93,13 +92,29 @@ class TrailingHash {
   std::future<void> thread_;  // last, because it uses the others
 };
 
+class NamedTarget final : public CopyTarget {
+ public:
+  NamedTarget(FileSystem& files, const std::string& path) : files_(files), path_(path) {}
+  Status WriteAt(std::uint64_t offset, ByteView bytes) override {
+    return files_.WriteAt(path_, offset, bytes);
+  }
+  Result<std::unique_ptr<ReadableFile>> Open() const override { return files_.Open(path_); }
+  void StartWriting(std::uint64_t offset, std::uint64_t length) override {
+    files_.StartWriting(path_, offset, length);
+  }
+
+ private:
+  FileSystem& files_;
+  const std::string& path_;
+};
+
 // Writes the piece at `offset`, and may use the buffer for that. Returns its size, or 0 at the end.
 using NextPiece =
     std::function<Result<std::size_t>(std::uint64_t offset, std::span<std::byte> buffer)>;
 
-Result<Copied> CopyPieces(const NextPiece& next, FileSystem& files, const std::string& path,
-                          const std::function<void(std::uint64_t)>& progress) {
-  TrailingHash hash(files, path);
+Result<Digested> CopyPieces(const NextPiece& next, CopyTarget& target,
+                            const std::function<void(std::uint64_t)>& progress) {
+  TrailingHash hash(target);
   ReadBuffer buffer(kPiece);
   std::uint64_t done = 0;
   std::uint64_t started = 0;
@@ -109,7 +124,7 @@ Result<Copied> CopyPieces(const NextPiece& next, FileSystem& files, const std::s
     done += got;
     hash.Reach(done);
     if (done - started >= kWriteBehind) {
-      files.StartWriting(path, started, done - started);
+      target.StartWriting(started, done - started);
       started = done;
     }
     if (progress) progress(done);
@@ -118,19 +133,25 @@ Result<Copied> CopyPieces(const NextPiece& next, FileSystem& files, const std::s
 
 }  // namespace
 
-Result<Copied> CopyHashed(ByteSource& source, FileSystem& files, const std::string& path,
-                          const std::function<void(std::uint64_t)>& progress) {
-  const auto next = [&](std::uint64_t offset, std::span<std::byte> buffer) -> Result<std::size_t> {
-    ASSIGN_OR_RETURN(const std::size_t got, source.Read(buffer));
-    RETURN_IF_ERROR(files.WriteAt(path, offset, buffer.first(got)));
-    return got;
-  };
-  return CopyPieces(next, files, path, progress);
+Result<Digested> CopyHashed(ByteSource& source, FileSystem& files, const std::string& path,
+                            const std::function<void(std::uint64_t)>& progress) {
+  NamedTarget target(files, path);
+  return CopyHashed(source, target, progress);
 }
 
-Result<Copied> CopyFileHashed(const ReadableFile& source, FileSystem& files,
-                              const std::string& path,
-                              const std::function<void(std::uint64_t)>& progress) {
+Result<Digested> CopyHashed(ByteSource& source, CopyTarget& target,
+                            const std::function<void(std::uint64_t)>& progress) {
+  const auto next = [&](std::uint64_t offset, std::span<std::byte> buffer) -> Result<std::size_t> {
+    ASSIGN_OR_RETURN(const std::size_t got, source.Read(buffer));
+    RETURN_IF_ERROR(target.WriteAt(offset, buffer.first(got)));
+    return got;
+  };
+  return CopyPieces(next, target, progress);
+}
+
+Result<Digested> CopyFileHashed(const ReadableFile& source, FileSystem& files,
+                                const std::string& path,
+                                const std::function<void(std::uint64_t)>& progress) {
   const auto next = [&](std::uint64_t offset, std::span<std::byte> buffer) -> Result<std::size_t> {
     const auto copied =
         static_cast<std::size_t>(files.CopyRange(source, path, offset, buffer.size()));
@@ -139,7 +160,8 @@ Result<Copied> CopyFileHashed(const ReadableFile& source, FileSystem& files,
     RETURN_IF_ERROR(files.WriteAt(path, offset + copied, rest.first(read)));
     return copied + read;
   };
-  return CopyPieces(next, files, path, progress);
+  NamedTarget target(files, path);
+  return CopyPieces(next, target, progress);
 }
 
 }  // namespace rescue::backup

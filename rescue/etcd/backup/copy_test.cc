@@ -32,7 +32,7 @@ struct Folder {
   }
 };
 
-void CheckDigests(const Copied& copied, ByteView content) {
+void CheckDigests(const Digested& copied, ByteView content) {
   CHECK(copied.size == content.size());
   if (content.size() < kSha256Size) return;
   CHECK(copied.without_last == Sha256(content.first(content.size() - kSha256Size)));

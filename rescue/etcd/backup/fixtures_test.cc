@@ -10,6 +10,7 @@
 #include "rescue/etcd/backup/events.h"
 #include "rescue/etcd/backup/snapshot_file.h"
 #include "rescue/etcd/backup/store.h"
+#include "rescue/etcd/backup/store_testing.h"
 #include "rescue/etcd/backup/survey.h"
 #include "rescue/etcd/mvcc/key_record.h"
 
@@ -101,7 +102,7 @@ void CheckStore(const fs::path& folder) {
   const std::string name = folder.filename();
   CAPTURE(name);
   const json expected = Expected(folder);
-  const auto view = RealFileSystem::OpenRoot((folder / "store").string());
+  const auto view = testing::OpenBackupFiles((folder / "store").string());
   REQUIRE(view);
   const auto catalogue = ListStore(**view, "");
   REQUIRE(catalogue);
@@ -156,7 +157,7 @@ TEST_CASE("RealSnapshotFilesGetTheirVerdict") {
     const std::string name = entry.path().filename();
     CAPTURE(name);
     const json expected = Expected(entry.path());
-    const auto view = RealFileSystem::OpenRoot(entry.path().string());
+    const auto view = testing::OpenBackupFiles(entry.path().string());
     REQUIRE(view);
     const auto file = (*view)->Open(name.ends_with("-raw-db") ? "db" : "snapshot.db");
     REQUIRE(file);

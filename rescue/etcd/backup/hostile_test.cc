@@ -384,7 +384,7 @@ std::map<std::string, std::string> Fingerprint(const fs::path& folder) {
 }
 
 Result<std::uint64_t> Read(const fs::path& folder, std::optional<std::uint64_t> to_revision) {
-  ASSIGN_OR_RETURN(const auto view, RealFileSystem::OpenRoot(folder.string()));
+  ASSIGN_OR_RETURN(const auto view, testing::OpenBackupFiles(folder.string()));
   ASSIGN_OR_RETURN(const auto catalogue, ListStore(*view, ""));
   ASSIGN_OR_RETURN(const auto store, OnlyStore(catalogue));
   const Contents contents = ReadContents(*view, "", "");
@@ -456,7 +456,10 @@ class BombAlone final : public FileView {
   Result<std::unique_ptr<ReadableFile>> Open(std::string_view) const override {
     return std::make_unique<Bomb>(bomb_);
   }
-  Result<FileStatus> Stat(std::string_view) const override { return FileStatus(); }
+  Result<FileStatus> Stat(std::string_view path) const override {
+    if (path.contains('/')) return FailErrno("stat", path, ENOTDIR);
+    return FileStatus{FileType::kRegular, bomb_.size(), {}, 0};
+  }
   Result<std::vector<DirectoryEntry>> List(std::string_view) const override { return {}; }
 
  private:
@@ -485,7 +488,9 @@ std::string BombCode(ByteView start, char again, bool full) {
   deflateEnd(&stream);
   const Bomb bomb(std::move(head), std::move(block), 100 * kGiB / kBlockSize);
   if (full) {
-    const auto opened = OpenFull(BombAlone(bomb), "Full-00000000-00000021-100.gz");
+    const BombAlone alone(bomb);
+    const BackupFiles files(alone);
+    const auto opened = OpenFull(files, "Full-00000000-00000021-100.gz");
     return opened ? "" : opened.error().code;
   }
   const auto source = OpenObject(bomb, {kGzip, kMaxDeltaSize, "bomb"});

@@ -8,6 +8,7 @@
 #include "rescue/etcd/backup/keyspace_writer.h"
 #include "rescue/etcd/bolt/database.h"
 #include "rescue/etcd/compare/key_index_builder.h"
+#include "rescue/etcd/compare/read_keys.h"
 #include "rescue/etcd/mvcc/keyspace.h"
 #include "rescue/etcd/plan/new_member.h"
 
@@ -57,7 +58,7 @@ Status RestoreBuilder::Build(FileSystem& data, const edit::BuildDirectory& edit)
   RETURN_IF_ERROR(data.MakeDirectory(snap, edit.attributes));
   Source all = source_;
   // The log was found to lead on from this base.
-  if (plan_.carries_log) all.store = nullptr;
+  if (plan_.carries_log || source_.base.copy) all.store = nullptr;
   bool is_copied = false;
   Source used;
   RETURN_IF_ERROR(ReadSound(all, [&](const Source& source, StoreObject& reading) -> Status {
@@ -67,21 +68,33 @@ Status RestoreBuilder::Build(FileSystem& data, const edit::BuildDirectory& edit)
     built_.moment = source.moment;
     built_.notes = source.avoided;
     built_.promised = plan_.plan.state;
+    if (source.base.copy && !source_.base.copy) {
+      return Fail(ErrorKind::kRefused, "plan-stale", source.avoided.back(),
+                  Offer("restore from the copy[: <--from> {}]", ShellWord(source.moment.file)));
+    }
+    if (source.base.copy) built_.base_revision = built_.revision = source.base.copy->revision;
     ASSIGN_OR_RETURN(const bool is_direct, CompactsDirectly(source, plan_));
-    if (is_direct) return VerifyInPlace(source, reading);
-    RETURN_IF_ERROR(data.CreateFile(backend, plan_.file));
+    if (is_direct) return source.base.copy ? Status() : VerifyInPlace(source, reading);
+    const auto unpacked = OpenIfLinkable(source, plan_);
+    is_linked_ = unpacked && data.LinkUnnamed(*unpacked, backend);
+    RETURN_IF_ERROR(is_linked_ ? data.SetAttributes(backend, plan_.file)
+                               : data.CreateFile(backend, plan_.file));
     is_copied = true;
     RETURN_IF_ERROR(CopyBase(source, data, backend));
+    if (source.base.copy) return {};
     return ApplyDeltas(source, data, backend, reading);
   }));
   // Without a matching checksum, only the keys can vouch for the copy. Those of a chain that was
   // skipped do not count.
-  const auto keys = used.moment.keys || (built_.digest_matches && !source_.moment.keys)
+  const auto keys = used.base.copy ? nullptr
+                    : used.moment.keys || (built_.digest_matches && !source_.moment.keys)
                         ? used.moment.keys
                         : ReadKeys(used);
   if (keys) built_.promised.keys = {keys};
-  const Status finished = FinishMember(
-      data, edit.path, [&] { return is_copied ? data.Open(backend) : OpenPlainBase(used); });
+  MemberAt member(data, edit.path);
+  const BackendWithLog both(plan_.carries_log ? &data : nullptr,
+                            [&] { return is_copied ? data.Open(backend) : OpenPlainBase(used); });
+  const Status finished = MakeMember(member, plan_.copy ? used.base.copy->data() : both);
   RETURN_IF_ERROR(used.files->WasRead());
   RETURN_IF_ERROR(finished);
   if (is_copied && plan_.options.compact) RETURN_IF_ERROR(data.Remove(backend));
@@ -111,16 +124,23 @@ Status RestoreBuilder::VerifyInPlace(const Source& source, StoreObject& reading)
 
 Status RestoreBuilder::CopyBase(const Source& source, FileSystem& data,
                                 const std::string& backend) {
-  ASSIGN_OR_RETURN(const auto stored, source.files->Open(source.base_path));
   const std::string name = LastName(source.base_path);
-  Copied copied;
-  if (source.base.is_bare() && stored->size() == source.base_size) {
+  // Nothing else needs the content of a store's compressed snapshot, so it is not unpacked first.
+  const bool is_streamed = source.base.is_stream && !is_linked_ && source.in_store;
+  ASSIGN_OR_RETURN(const auto stored,
+                   is_streamed ? source.files->Open(source.base_path) : OpenPlainBase(source));
+  Digested copied;
+  if (is_linked_) {
+    copied = *KnownDigest(*stored);
+  } else if (!is_streamed) {
     const auto progress = [&](std::uint64_t done) {
-      if (progress_) progress_(name, done, source.stored_bytes());
+      if (progress_)
+        progress_(name, done, stored->size() + source.stored_bytes() - source.base_size);
     };
     ASSIGN_OR_RETURN(copied, CopyFileHashed(*stored, data, backend, progress));
   } else {
-    const auto stream = OpenObject(*stored, source.base);
+    const auto stream = OpenObject(
+        *stored, {source.base.compression, MaxFileSize(source.backend_bytes), source.base_path});
     const auto progress = [&](std::uint64_t) {
       if (progress_) progress_(name, stream->stored_position(), source.stored_bytes());
     };
@@ -131,7 +151,7 @@ Status RestoreBuilder::CopyBase(const Source& source, FileSystem& data,
   if (!built_.digest_matches) {
     // It says itself what it is worth; this reads it once more.
     ASSIGN_OR_RETURN(const auto plain, OpenPlainBase(source));
-    ASSIGN_OR_RETURN(const SnapshotFile judged, JudgeSnapshot(*plain));
+    ASSIGN_OR_RETURN(const SnapshotFile judged, source.base.Judge(*plain));
     RETURN_IF_ERROR(AcceptBase(source, judged));
     if (judged.verdict == Verdict::kTrailerMatches) {
       return Fail(ErrorKind::kOther, "io", "the copy of the backup differs from the original",
@@ -191,7 +211,8 @@ Status RestoreBuilder::RemoveGaps(FileSystem& data, const std::string& backend) 
 
 // Membership, log and .snap, as a restore of a survivor's own backend makes them.
 Status RestoreBuilder::MakeMember(FileSystem& member, const FileView& both) {
-  ASSIGN_OR_RETURN(auto findings, etcd::Inspect(both, QuickInspection(plan_)));
+  ASSIGN_OR_RETURN(auto findings,
+                   plan_.copy ? *plan_.copy : etcd::Inspect(both, QuickInspection(plan_)));
   ASSIGN_OR_RETURN(auto made, etcd::PlanNewMember(both, findings, plan_.options));
   // As etcdutl does: before 3.6 etcd reads it there, and refuses one that is newer than itself. The
   // new cluster finds its own within seconds.
@@ -199,12 +220,17 @@ Status RestoreBuilder::MakeMember(FileSystem& member, const FileView& both) {
   built_.carried_entries = made.plan.wal.carried_entries;
   etcd::PromisedState& promised = built_.promised;
   etcd::PromiseState(findings, made.plan);
-  promised.revision = std::max(promised.revision, built_.revision);
+  if (!plan_.copy) promised.revision = std::max(promised.revision, built_.revision);
   promised.applied_index = made.plan.state.applied_index;
   promised.users = made.plan.state.users;
   promised.bump = {built_.revision, built_.revision + plan_.options.bump()};
-  if (plan_.carries_log || !source_.moment.keys) {
+  if (source_.base.copy) promised.bump = made.plan.state.bump;
+  if (plan_.carries_log || plan_.copy || !source_.moment.keys) {
     RETURN_IF_ERROR(etcd::PromiseKeys(both, findings, made.plan, promised));
+  }
+  if (source_.base.copy && promised.keys.empty() && !is_linked_) {
+    if (auto keys = etcd::ReadKeysAndHash(both, findings, {.through = 0}).keys)
+      promised.keys.push_back(std::move(keys));
   }
   if (made.plan.database.compaction) {
     built_.compaction = made.plan.database.compaction;
@@ -220,12 +246,6 @@ Status RestoreBuilder::MakeMember(FileSystem& member, const FileView& both) {
   return {};
 }
 
-Status RestoreBuilder::FinishMember(FileSystem& data, const std::string& place,
-                                    const BackendWithLog::OpenBackend& open_restored) {
-  MemberAt member(data, place);
-  return MakeMember(member, BackendWithLog(plan_.carries_log ? &data : nullptr, open_restored));
-}
-
 // Then the member is inspected and booted where it stands.
 Status RestoreBuilder::CheckMember(FileSystem& data, const std::string& place) {
   const MemberAt member(data, place);
@@ -237,12 +257,25 @@ Status RestoreBuilder::CheckMember(FileSystem& data, const std::string& place) {
   ASSIGN_OR_RETURN(const auto findings, etcd::Inspect(member, whole));
   if (const auto verdict = etcd::Verify(findings); !verdict) return RejectMember(verdict.error());
   // Looking for gaps would nearly double the time of a restore, and etcd itself leaves none.
-  const bool is_as_etcd_wrote_it = built_.digest_matches && source_.damage.evidence.empty() &&
-                                   findings.check && findings.check->flaws.empty();
+  const auto& copy = source_.base.copy;
+  const bool is_whole =
+      copy ? !copy->findings.MayHaveGaps() && copy->findings.recovery.gaps.revision == 0
+           : built_.digest_matches;
+  const bool is_as_etcd_wrote_it = is_whole && source_.damage.evidence.empty() && findings.check &&
+                                   findings.check->flaws.empty();
   return is_as_etcd_wrote_it ? Status() : RemoveGaps(data, JoinPath(place, "snap/db"));
 }
 
+// The file is changed once it is linked, so it must not be needed again: a corrupt delta would make
+// the build begin anew.
+std::unique_ptr<ReadableFile> OpenIfLinkable(const Source& source, const RestorePlan& restore) {
+  if (!source.deltas.empty() || restore.options.compact || source.in_store) return nullptr;
+  auto file = OpenPlainBase(source);
+  return file && KnownDigest(**file) != nullptr ? *std::move(file) : nullptr;
+}
+
 Status RehearseMember(const FileView& data, const Source& source, const RestorePlan& restore) {
+  if (restore.copy) return {};  // Opening and planning it have done all of this.
   const BackendWithLog both(restore.carries_log ? &data : nullptr,
                             [&] { return OpenPlainBase(source); });
   etcd::InspectOptions whole = QuickInspection(restore);

@@ -39,7 +39,10 @@ struct RestorePlan {
   bool is_other_past = false;
   bool loses_keys = false;               // of the member, other than heartbeats
   std::optional<etcd::Parting> parting;  // of the member and the backup, if they were compared
-  std::uint64_t bytes = 0;               // of storage that the new member takes at most
+  // For a copied data directory whose own WAL is replayed.
+  std::optional<etcd::Findings> copy;
+  std::uint64_t bytes = 0;           // of storage that the new member takes at most
+  std::uint64_t bytes_in_place = 0;  // of those, a database that was unpacked on that storage
 };
 
 // A backend from somewhere else beside the log of a data directory, as if both were one member.
@@ -69,6 +72,12 @@ class BackendWithLog final : public FileView {
 Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* old,
                                     const Source& source, const etcd::PlanOptions& options,
                                     const etcd::NodeEtcd& node = {});
+
+// Returns true if the member has a WAL, but no intact database. `old` may be null.
+bool NeedsBase(const etcd::Findings* old);
+
+// Returns the database if it was unpacked, and can become the member's file without being copied.
+std::unique_ptr<ReadableFile> OpenIfLinkable(const Source& source, const RestorePlan& restore);
 
 // How the database of a backup is inspected: as it is, without a search for a better state.
 etcd::InspectOptions QuickInspection(const RestorePlan& restore);
@@ -103,6 +112,7 @@ class RestoreBuilder final : public edit::Builder {
 
   // Errors: those of Verify(Source), and of etcd::PlanRestore and etcd::Verify on what was built.
   Status Build(FileSystem& data, const edit::BuildDirectory& edit) override;
+  std::uint64_t bytes_in_place() const override { return plan_.bytes_in_place; }
 
   const Built& built() const { return built_; }
 
@@ -111,8 +121,6 @@ class RestoreBuilder final : public edit::Builder {
   Status ApplyDeltas(const Source& source, FileSystem& data, const std::string& backend,
                      StoreObject& reading);
   Status VerifyInPlace(const Source& source, StoreObject& reading);
-  Status FinishMember(FileSystem& data, const std::string& place,
-                      const BackendWithLog::OpenBackend& open_restored);
   Status CheckMember(FileSystem& data, const std::string& place);
   Status RemoveGaps(FileSystem& data, const std::string& backend);
   Status MakeMember(FileSystem& member, const FileView& both);
@@ -121,6 +129,7 @@ class RestoreBuilder final : public edit::Builder {
   const RestorePlan& plan_;
   SourceProgress progress_;
   Built built_;
+  bool is_linked_ = false;
 };
 
 }  // namespace rescue::backup

@@ -84,7 +84,7 @@ struct Wanted {
 };
 
 Result<Built> Restore(FileSystem& data, const fs::path& store, const Wanted& wanted) {
-  ASSIGN_OR_RETURN(const auto files, RealFileSystem::OpenRoot(store.string()));
+  ASSIGN_OR_RETURN(const auto files, testing::OpenBackupFiles(store.string()));
   ASSIGN_OR_RETURN(const Source source,
                    OpenSource(*files, wanted.path, "the backup", wanted.source));
   std::optional<etcd::Findings> old;
@@ -128,7 +128,7 @@ void Fill(StoreFolder& store, const History& history) {
 TEST_CASE("A restore takes its name and its owner from the node") {
   StoreFolder store(Compression::kNone);
   Fill(store, SampleHistory(999));
-  const auto files = RealFileSystem::OpenRoot(store.path().string()).value();
+  const auto files = testing::OpenBackupFiles(store.path().string()).value();
   const Source source = OpenSource(*files, "", "the backup", {}).value();
   MemoryFileSystem data;
   etcd::PlanOptions options;
@@ -423,7 +423,7 @@ TEST_CASE("Verifying a source reads all of it and writes nothing") {
   const History history = SampleHistory(999);
   StoreFolder store(Compression::kGzip);
   Fill(store, history);
-  const auto files = RealFileSystem::OpenRoot(store.path().string());
+  const auto files = testing::OpenBackupFiles(store.path().string());
   REQUIRE(files);
   const auto source = OpenSource(**files, "", "the backup", {});
   REQUIRE(source);
@@ -447,7 +447,7 @@ TEST_CASE("The plan and the restore both warn of Secrets that are encrypted at r
   const auto warns = [](const auto& notes) {
     return compat::Contains(notes, DescribeEncryption("aescbc"));
   };
-  const auto files = RealFileSystem::OpenRoot(store.path().string()).value();
+  const auto files = testing::OpenBackupFiles(store.path().string()).value();
   const Source source = OpenSource(*files, "", "the backup", {}).value();
   CHECK(Verify(source, {}).value().base.encryption == (is_encrypted ? "aescbc" : ""));
   for (const bool compacts : {false, true}) {
@@ -464,7 +464,8 @@ TEST_CASE("A backup that cannot be read is never called damaged", "[exhaustive]"
   const auto files = RealFileSystem::OpenRoot(store.path().string()).value();
   const auto verify = [&](FaultScript& script) -> Result<Verified> {
     const FaultFileSystem faulty(*files, script);
-    ASSIGN_OR_RETURN(const Source source, OpenSource(faulty, "", "the backup", {}));
+    const BackupFiles unpacking(faulty);
+    ASSIGN_OR_RETURN(const Source source, OpenSource(unpacking, "", "the backup", {}));
     return Verify(source);
   };
   FaultScript counted;

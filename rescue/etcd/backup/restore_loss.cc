@@ -7,6 +7,7 @@
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/etcd/inspect/wal_continuity.h"
 #include "rescue/etcd/plan/plan_steps.h"
+#include "rescue/etcd/plan/plan_text.h"
 
 namespace rescue::backup {
 namespace {
@@ -215,6 +216,22 @@ void ExplainEntriesBeyondWal(const FileView& data, const etcd::Findings& old,
   // The newest pages of the database may be among the corrupt ones.
   facts.loss.unknown = true;
   facts.causes.push_back({kBeyondWal, entries, old.LastIndex()});
+}
+
+void AddLossOfCopy(const etcd::PlanFacts& own, etcd::PlanFacts& facts) {
+  if (own.loss.none()) return;
+  for (Prose& line : etcd::DescribeFacts(own).lost)
+    facts.causes.push_back({.kind = kDamagedCopy, .evidence = line.WithoutOptions()});
+  for (const auto& [key, harm] : own.affected_keys.names) facts.affected_keys.Add(key, harm);
+  facts.affected_keys.is_complete =
+      facts.affected_keys.is_complete && own.affected_keys.is_complete;
+  // A missing WAL only moves the end of the backup.
+  if (!own.counted) return;
+  facts.loss.unproven = facts.loss.unproven || own.loss.has_gaps();
+  facts.loss.v2_keys = facts.loss.v2_keys || own.loss.v2_keys;
+  facts.loss.writes += own.loss.writes;
+  facts.loss.keys += own.loss.keys;
+  if (!own.loss.has_upper_bound()) facts.loss.GiveUpBound();
 }
 
 void AddDamageOfBackup(const Source& source, etcd::PlanFacts& facts) {

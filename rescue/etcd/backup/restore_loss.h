@@ -22,6 +22,9 @@ std::uint64_t CountEntriesBeyondWal(const FileView& data, const etcd::Findings& 
 // For a restore that replays the member's WAL: adds those entries to the loss.
 void ExplainEntriesBeyondWal(const FileView& data, const etcd::Findings& old, RestorePlan& restore);
 
+// Adds what the repair of a copied data directory loses, as `own` states it.
+void AddLossOfCopy(const etcd::PlanFacts& own, etcd::PlanFacts& facts);
+
 // Adds Source::damage to the loss.
 void AddDamageOfBackup(const Source& source, etcd::PlanFacts& facts);
 

@@ -3,7 +3,6 @@
 #include <nlohmann/json.hpp>
 
 #include "rescue/etcd/backup/compacted_restore.h"
-#include "rescue/etcd/backup/member_base.h"
 #include "rescue/etcd/backup/restore_builder.h"
 #include "rescue/etcd/backup/restore_loss.h"
 #include "rescue/etcd/backup/wal_reach.h"
@@ -12,6 +11,8 @@
 #include "rescue/etcd/plan/loss.h"
 #include "rescue/etcd/plan/new_member.h"
 #include "rescue/etcd/plan/plan_steps.h"
+#include "rescue/etcd/plan/plan_text.h"
+#include "rescue/etcd/plan/strategies.h"
 
 namespace rescue::backup {
 namespace {
@@ -81,6 +82,8 @@ std::string Recipe(const Source& source, const RestorePlan& restore) {
                            {"accept-hash-mismatch", source.options.accept_hash_mismatch}};
   if (options.compact) recipe["compact"] = true;
   if (source.options.to_revision) recipe["to-revision"] = *source.options.to_revision;
+  if (const auto& copy = source.base.copy)
+    recipe["copy"] = {source.base.path, copy->findings.LastIndex()};
   if (restore.carries_log) recipe["log-through"] = restore.plan.wal.commit_after;
   for (const StoreObject& delta : source.deltas) {
     recipe["deltas"].push_back({delta.path, delta.size});
@@ -216,6 +219,37 @@ void ChooseBump(const Source& source, RestorePlan& restore) {
             "would miss changes[; omit <--bump-revision> to prevent that]"));
 }
 
+// Plans a copied data directory as the restore strategy plans a survivor. The operator has chosen a
+// backup, and so has accepted what it lacks.
+Status AddCopy(const DataCopy& copy, RestorePlan& restore) {
+  if (restore.carries_log && copy.damage.empty()) return {};
+  etcd::Findings findings = copy.findings;
+  findings.node = restore.node;
+  restore.options.accept_cut_tail = true;
+  restore.options.accepted.insert("survivor-removed");
+  ASSIGN_OR_RETURN(auto member, etcd::PlanNewMember(copy.data(), findings, restore.options));
+  etcd::Plan& own = member.plan;
+  RETURN_IF_ERROR(etcd::CountLoss(copy.data(), findings, own));
+  etcd::Plan& plan = restore.plan;
+  AddLossOfCopy(own.facts, plan.facts);
+  for (const Prose& warning : own.warnings) {
+    if (warning == etcd::BackupMayHelp() || compat::Contains(plan.warnings, warning)) continue;
+    plan.warnings.push_back(warning);
+    if (compat::Contains(own.notes, warning)) plan.notes.push_back(warning);
+    if (compat::Contains(own.lasting_warnings, warning)) plan.lasting_warnings.push_back(warning);
+  }
+  if (restore.carries_log) return {};
+  etcd::PromiseState(findings, own);
+  plan.state = own.state;
+  plan.wal = own.wal;
+  plan.cluster.ends_downgrade = own.cluster.ends_downgrade;
+  plan.database.refuses_writes = own.database.refuses_writes;
+  plan.database.cleared_alarms = own.database.cleared_alarms;
+  restore.bytes += member.tail_bytes + etcd::kMostFrame * plan.wal.carried_entries;
+  restore.copy = std::move(findings);
+  return {};
+}
+
 void ExplainBackup(const etcd::PlanOptions& options, etcd::Plan& plan) {
   plan.database.lists_again = options.bump() > 0 && (options.mark_compacted || options.compact);
   plan.database.misleads_clients = !plan.database.lists_again;
@@ -250,10 +284,14 @@ Result<std::vector<DirectoryEntry>> BackendWithLog::List(std::string_view path) 
 }
 
 void ExplainRestored(const etcd::Findings& restored, const RestorePlan& restore, etcd::Plan& plan) {
-  // With the survivor's log all of it was said already.
-  if (restore.carries_log) return;
+  // With the survivor's log all of it was said already, and so it was for a copy.
+  if (restore.carries_log || restore.copy) return;
   plan.cluster.ends_downgrade = etcd::DowngradeIsOver(restored);
   etcd::ExplainState(restored, restore.options, plan);
+}
+
+bool NeedsBase(const etcd::Findings* old) {
+  return old != nullptr && old->log && etcd::BackendIsLost(*old);
 }
 
 etcd::InspectOptions QuickInspection(const RestorePlan& restore) {
@@ -291,7 +329,11 @@ Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* 
     const BackendWithLog both(&data, [&] { return OpenPlainBase(source); });
     ASSIGN_OR_RETURN(joined, etcd::Inspect(both, QuickInspection(restore)));
     const bool is_wal_behind = CountEntriesBeyondWal(data, *old) > 0;
-    if (!source.options.to_revision) {
+    // Of two WALs that continue the database, the longer one has more writes.
+    const auto& copy = source.base.copy;
+    const bool is_copy_ahead = copy && copy->findings.LastIndex() > old->LastIndex() &&
+                               etcd::WhyNotCarried(copy->findings).empty();
+    if (!source.options.to_revision && !is_copy_ahead) {
       RETURN_IF_ERROR(CarryLog(both, *joined, source, is_wal_behind, restore));
     }
   }
@@ -312,8 +354,10 @@ Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* 
     plan.database.revision_after = source.reached() + restore.options.bump();
   }
   AddDamageOfBackup(source, plan.facts);
-  // However the member is built, it has every write of the backup.
-  plan.state.revision = std::max(plan.state.revision, source.reached());
+  if (source.base.copy) RETURN_IF_ERROR(AddCopy(*source.base.copy, restore));
+  // However the member is built, it has every write of the backup that was not dropped on request.
+  if (!restore.copy || !plan.wal.drops_entries_after)
+    plan.state.revision = std::max(plan.state.revision, source.reached());
   if (options.compact) RETURN_IF_ERROR(PlanCompactedRestore(source, restore));
 
   ASSIGN_OR_RETURN(const bool has_member, Exists(data, kMember));
@@ -330,7 +374,7 @@ Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* 
 
   etcd::Kept& kept = plan.facts.kept;
   kept = {restore.carries_log ? etcd::Kept::Source::kBackupAndWal : etcd::Kept::Source::kBackup,
-          source.base_path, source.deltas.size()};
+          source.base.copy ? source.moment.file : source.base_path, source.deltas.size()};
   if (has_member) kept.old_files = std::get<edit::Rename>(plan.edits.back()).to;
   if (!restore.carries_log) ExplainBackup(restore.options, plan);
   for (const Prose& line : source.skipped) plan.AddLastingWarning(line);

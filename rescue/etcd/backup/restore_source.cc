@@ -1,6 +1,5 @@
 #include "rescue/etcd/backup/restore_source.h"
 
-#include "rescue/etcd/backup/archive.h"
 #include "rescue/etcd/bolt/database.h"
 #include "rescue/etcd/inspect/lease_renewal.h"
 #include "rescue/etcd/mvcc/key_record.h"
@@ -8,9 +7,6 @@
 namespace rescue::backup {
 namespace {
 
-// By how much a copied backend may be longer than its pages in use: bbolt grows files of up to
-// 16 MiB to a power of two, larger ones in steps of 16 MiB (db.go, DB.grow).
-constexpr std::uint64_t kGrowth = std::uint64_t{32} << 20;
 // Deltas are JSON with base64 in it: what they say takes less as records. Compressed ones are taken
 // to be this much longer; a store that shrank more runs into a full disk, which is taken back.
 constexpr std::uint64_t kMostRatio = 12;
@@ -19,16 +15,26 @@ constexpr std::uint64_t kLogAndSnap = std::uint64_t{1} << 20;
 Status SetBase(const std::string& path, Source& source) {
   source.base_path = path;
   source.base_revision.reset();
-  ASSIGN_OR_RETURN(const auto stored, source.files->Open(path));
   std::string& shown = source.moment.file;
   shown = source.store ? NameBelow(source.label, source.root, path) : source.label;
-  ASSIGN_OR_RETURN(source.base, FindSnapshot(*stored, path, shown, ArchiveSearch::kAllEntries,
-                                             source.options.unpacking));
+  Full& base = source.base;
+  ASSIGN_OR_RETURN(base, FindFull(*source.files, path, shown, source.options.keys_read_first));
+  std::ranges::copy(base.warnings, std::back_inserter(source.skipped));
+  // A compressed snapshot is not unpacked yet, because a restore may only need to copy it.
+  ASSIGN_OR_RETURN(const auto stored,
+                   base.is_stream ? source.files->Open(path) : OpenPlainBase(source));
   source.base_size = stored->size();
-  ASSIGN_OR_RETURN(source.backend_bytes, DeclaredBackendSize(*stored, source.base));
-  if (!source.base.is_bare()) {
-    source.base.limit = source.backend_bytes + kGrowth;
-    return {};
+  const Compression compression = base.is_stream ? base.compression : Compression::kNone;
+  ASSIGN_OR_RETURN(source.backend_bytes, DeclaredBackendSize(*stored, {compression, 0, path}));
+  if (base.is_stream) return {};
+  if (base.copy) {
+    source.base_revision = base.copy->revision;
+    source.moment.keys = base.copy->keys;
+    source.moment.renewed = base.copy->findings.last_renewed;
+    if (source.deltas.empty()) return {};
+    return Fail(ErrorKind::kUsage, "several-stores",
+                fmt::format("{} is a data directory, which delta snapshots cannot continue", shown),
+                "specify that archive by itself");
   }
   // Without reading all of it; nothing where the file does not tell.
   const auto database = bolt::Database::Open(*stored);
@@ -98,8 +104,7 @@ Status RefuseOtherUsersFiles(const Source& source) {
   return {};
 }
 
-Status OpenStore(const std::string& path, Source& source) {
-  ASSIGN_OR_RETURN(Catalogue catalogue, ListStore(*source.beside, path, source.label));
+Status OpenStore(const std::string& path, Catalogue catalogue, Source& source) {
   const std::vector<PassedOver> unlisted = catalogue.passed_over;
   ASSIGN_OR_RETURN(Store store, OnlyStore(std::move(catalogue)));
   source.root = path;
@@ -110,52 +115,35 @@ Status OpenStore(const std::string& path, Source& source) {
   return NoteOthers(unlisted, chain, source);
 }
 
-// A copy of the data directory that was saved together with a snapshot.
-void NoteMember(const std::string& path, Source& source) {
-  const std::string backend = JoinPath(path, "member/snap/db");
-  const auto latest = ReadAll(*source.beside, [&](const FileView& files) -> Result<std::uint64_t> {
-    ASSIGN_OR_RETURN(const auto file, files.Open(backend));
-    ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(*file));
-    ASSIGN_OR_RETURN(const auto bounds, etcd::ReadRevisionBounds(database));
-    return bounds.latest;
-  });
-  if (!latest && IsReadError(latest.error())) {
-    source.notes.push_back("cannot read the member/ directory next to the backup: " +
-                           latest.error().message);
-  }
-  const std::uint64_t taken = std::max(source.target, source.base_revision.value_or(0));
-  if (!latest || *latest <= taken || source.base_path == backend) return;
-  source.skipped.push_back(fmt::format(
-      "the member/ directory next to the backup has newer data (revision {} plus its WAL); to keep "
-      "that data, run: etcd-rescue plan {}",
-      *latest, ShellWord(source.label)));
-}
-
 Status OpenPath(const std::string& path, Source& source) {
   const auto status = source.files->Stat(path);
   if (!status && !IsNotFound(status.error())) return Fail(status.error());
-  if (status && status->type == FileType::kDirectory) {
-    RETURN_IF_ERROR(RefuseDataDirectory(*source.files, path, source.label));
-    RETURN_IF_ERROR(OpenStore(path, source));
-    NoteMember(path, source);
-    return {};
-  }
-  if (!status || status->type != FileType::kRegular) {
+  if (!status || (status->type != FileType::kRegular && status->type != FileType::kDirectory)) {
     return Fail(ErrorKind::kUsage, "not-found",
                 fmt::format("restore from {}: no such file or directory", source.label),
-                "specify a snapshot file, a copy of member/snap/db, or a directory of backups");
+                "specify a snapshot file, a copy of the data directory, or a directory of backups");
   }
-  source.moment = MomentOf(*status, source.label);
+  if (status->type == FileType::kDirectory || IsArchivedStore(*source.beside, path)) {
+    ASSIGN_OR_RETURN(Catalogue catalogue, ListStore(*source.beside, path, source.label));
+    // A data directory is one backup, unless it is somewhere below the directory that was named.
+    const StoreObject* const only =
+        catalogue.has_one_backup() ? catalogue.stores[0].objects.data() : nullptr;
+    if (only == nullptr || !only->is_copy || (only->path != path && ParentPath(only->path) != path))
+      return OpenStore(path, std::move(catalogue), source);
+  }
   RETURN_IF_ERROR(SetBase(path, source));
+  source.moment.at = source.base.moment.at;
+  source.moment.by_file = source.base.moment.by_file;
   const auto& wanted = source.options.to_revision;
   if (!wanted || source.base_revision == wanted) return {};
-  return Fail(ErrorKind::kUsage, "revision-in-snapshot",
-              fmt::format("cannot restore {} to revision {}: a snapshot file can only be restored "
-                          "to its own revision{}",
-                          source.label, *wanted,
-                          source.base_revision ? fmt::format(", {}", *source.base_revision)
-                                               : std::string()),
-              Offer("[omit <--to-revision>, or ]specify a backup store that has delta snapshots"));
+  return Fail(
+      ErrorKind::kUsage, "revision-in-snapshot",
+      fmt::format(
+          "cannot restore {} to revision {}: a {} can only be restored "
+          "to its own revision{}",
+          source.label, *wanted, source.base.copy ? "data directory" : "snapshot file",
+          source.base_revision ? fmt::format(", {}", *source.base_revision) : std::string()),
+      Offer("[omit <--to-revision>, or ]specify a backup store that has delta snapshots"));
 }
 
 Result<Verified> VerifyAll(const Source& source, const SourceProgress& progress,
@@ -168,10 +156,15 @@ Result<Verified> VerifyAll(const Source& source, const SourceProgress& progress,
   options.progress = [&](std::uint64_t done, std::uint64_t total) {
     if (progress) progress(LastName(source.base_path), done, total);
   };
-  ASSIGN_OR_RETURN(verified.base, JudgeSnapshot(*plain, options));
+  ASSIGN_OR_RETURN(verified.base, source.base.Judge(*plain, options));
   RETURN_IF_ERROR(AcceptBase(source, verified.base));
-  ASSIGN_OR_RETURN(verified.restored.backend, etcd::ReadBackend(*plain, source.base_path));
   verified.node = SignsOfOrigin(*plain);
+  if (const auto& copy = source.base.copy) {
+    verified.restored = copy->findings;
+    verified.base_revision = verified.revision = copy->revision;
+    return verified;
+  }
+  ASSIGN_OR_RETURN(verified.restored.backend, etcd::ReadBackend(*plain, source.base_path));
   FollowOptions follow;
   follow.last = source.options.to_revision.value_or(follow.last);
   follow.progress = ProgressOf(source, progress);
@@ -227,7 +220,7 @@ std::uint64_t Source::stored_bytes() const {
 
 std::uint64_t Source::restored_bytes() const {
   std::uint64_t bytes = backend_bytes + kLogAndSnap;
-  if (base.is_bare()) bytes = std::max(bytes, base_size + kLogAndSnap);
+  if (!base.is_stream) bytes = std::max(bytes, base_size + kLogAndSnap);
   for (const StoreObject& delta : deltas) {
     bytes += delta.name.compression == Compression::kNone ? delta.size : delta.size * kMostRatio;
   }
@@ -289,6 +282,7 @@ Result<Source> StartingFrom(Source source, const StoreObject& full) {
     return it.name.kind == ObjectKind::kFull && it != full;
   });
   source.store = std::make_shared<const Store>(std::move(store));
+  source.base = {};
   source.files = std::make_shared<const WatchedView>(*source.beside);
   ASSIGN_OR_RETURN(const Chain chain, NewestChain(*source.store));
   RETURN_IF_ERROR(TakeChain(chain, source));
@@ -322,8 +316,7 @@ std::unexpected<Error> Unreached(const Source& source, std::uint64_t revision) {
 }
 
 Result<std::unique_ptr<ReadableFile>> OpenPlainBase(const Source& source) {
-  ASSIGN_OR_RETURN(auto stored, source.files->Open(source.base_path));
-  return OpenSeekable(std::move(stored), source.base);
+  return source.base.Open(*source.files);
 }
 
 Result<std::uint64_t> RevisionOf(const Source& source) {
@@ -345,7 +338,7 @@ bool PutLatestFirst(std::vector<Source>& backups) {
     object.is_loose = true;
     object.name.kind = ObjectKind::kFull;
     object.name.created = source.moment.at;
-    object.name.compression = source.base.compression;
+    object.name.compression = source.base.is_stream ? source.base.compression : Compression::kNone;
   }
   const auto find = [&](const StoreObject& object) {
     return std::ranges::find(backups, object.path, &Source::label);

@@ -1,15 +1,14 @@
-// What a restore reads: one snapshot file, or the full and the deltas of a backup store that lead
-// to the wanted revision. Chosen by names, sizes and first bytes; what it holds is proven when it
-// is read (Verify, or the restore itself).
+// What a restore reads: one snapshot file, a copied data directory, or the full and the deltas of a
+// backup store that lead to the wanted revision. What it holds is proven when it is read
+// (Verify, or the restore itself).
 #pragma once
 
 #include "rescue/common/base/base.h"
 #include "rescue/common/base/file.h"
 #include "rescue/common/base/watched_view.h"
-#include "rescue/etcd/backup/archive.h"
 #include "rescue/etcd/backup/chain.h"
 #include "rescue/etcd/backup/follow.h"
-#include "rescue/etcd/backup/snapshot_file.h"
+#include "rescue/etcd/backup/full.h"
 #include "rescue/etcd/backup/stored_object.h"
 #include "rescue/etcd/inspect/findings.h"
 
@@ -18,7 +17,7 @@ namespace rescue::backup {
 struct SourceOptions {
   std::optional<std::uint64_t> to_revision;  // point in time; nothing: as far as it reaches
   bool accept_hash_mismatch = false;
-  Unpacking unpacking = {};
+  std::string keys_read_first = {};  // as in PlanOptions; the caller knows the node
 
   bool operator==(const SourceOptions&) const = default;
 };
@@ -39,10 +38,10 @@ struct Source {
   std::string root;   // that, below `files`
   SourceOptions options;
 
-  // A snapshot file, a copy of a backend, or the full of a store.
+  // A snapshot file, an archive, a copy of a backend or of a member, or the full of a store.
   std::string base_path;
   std::uint64_t base_size = 0;      // bytes as stored
-  OpenOptions base;                 // how its snapshot is opened
+  Full base;                        // what is in it
   std::uint64_t backend_bytes = 0;  // plain bytes of the pages in use
   bool in_store = false;
   std::vector<StoreObject> deltas;  // in the order in which they are applied
@@ -64,7 +63,7 @@ struct Source {
   std::uint64_t reached() const { return target != 0 ? target : base_revision.value_or(0); }
 };
 
-// `path` is a file or a folder in `files`, which must outlive the source. Errors: those of
+// `path` is a file or a folder in `files`, which must unpack (backup_files.h), and must outlive the source. Errors: those of
 // ListStore, OnlyStore, ChooseChain and Accept; kUsage "revision-in-snapshot" for --to-revision
 // with a snapshot file that holds another one.
 Result<Source> OpenSource(const FileView& files, const std::string& path, std::string label,

@@ -111,7 +111,6 @@ class Seekable final : public ReadableFile {
 
 Result<std::unique_ptr<ReadableFile>> OpenSeekable(std::unique_ptr<ReadableFile> file,
                                                    OpenOptions options, std::uint64_t cache) {
-  if (options.is_bare() && file->size() <= options.limit) return file;
   auto seekable = std::make_unique<Seekable>(std::move(file), cache);
   RETURN_IF_ERROR(seekable->Index(std::move(options)));
   return seekable;

@@ -14,15 +14,19 @@ namespace {
 
 // The smallest sector: a backend is a multiple of it, a snapshot with its digest is not.
 constexpr std::uint64_t kSector = 512;
-// For the second meta page, whatever the size of pages is.
-constexpr std::size_t kDeclaredSizeNeeds = 64 * kKiB + 4096;
 // What a walk of the tree may remember: enough for 20 GiB of pages of 4 KiB.
 constexpr std::uint64_t kWalkMemory = 192 * kMiB;
 
 constexpr std::string_view kNameAnother =
     "specify an etcd snapshot, a copy of member/snap/db, or a backup store";
 
-Status JudgeDigest(const ReadableFile& file, const JudgeOptions& options, SnapshotFile& found) {
+Status ReadDigest(const ReadableFile& file, const JudgeOptions& options, SnapshotFile& found) {
+  if (const Digested* const known = KnownDigest(file)) {
+    found.stored_digest = known->last;
+    found.digest = known->without_last;
+    found.encryption = known->encryption;
+    return {};
+  }
   EncryptionFinder encryption;
   auto digests = etcd::ReadDigests(file, [&](ByteView piece, std::uint64_t done) {
     encryption.Look(piece);
@@ -37,6 +41,11 @@ Status JudgeDigest(const ReadableFile& file, const JudgeOptions& options, Snapsh
   found.stored_digest = digests->stored;
   found.digest = digests->computed;
   found.encryption = encryption.provider();
+  return {};
+}
+
+Status JudgeDigest(const ReadableFile& file, const JudgeOptions& options, SnapshotFile& found) {
+  RETURN_IF_ERROR(ReadDigest(file, options, found));
   found.verdict = VerdictOf(found.stored_digest, found.digest);
   if (found.verdict == Verdict::kTrailerZero) {
     found.reason = "the SHA-256 checksum at the end of the file is all zeros";
@@ -241,25 +250,22 @@ Status Accept(const SnapshotFile& snapshot, const AcceptOptions& options, std::s
               FromMarkup(refusal.hint));
 }
 
+const Digested* KnownDigest(const ReadableFile& file) {
+  const auto* const digested = dynamic_cast<const DigestedFile*>(&file.origin());
+  return digested != nullptr && digested->digest() ? &*digested->digest() : nullptr;
+}
+
+Result<std::size_t> FirstBytes::ReadAt(std::uint64_t offset, std::span<std::byte> into) const {
+  const ByteView rest = bytes_.subspan(std::min<std::uint64_t>(offset, bytes_.size()));
+  const std::size_t count = std::min(rest.size(), into.size());
+  std::copy_n(rest.begin(), count, into.begin());
+  return count;
+}
+
 Result<std::uint64_t> DeclaredBackendSize(const ReadableFile& file, OpenOptions options) {
   options.limit = ~std::uint64_t{0};  // no more than the first bytes are read
   ASSIGN_OR_RETURN(const Bytes first_bytes,
                    OpenObject(file, options)->ReadUpTo(kDeclaredSizeNeeds));
-  class FirstBytes final : public ReadableFile {
-   public:
-    explicit FirstBytes(ByteView bytes) : bytes_(bytes) {}
-    std::uint64_t size() const override { return bytes_.size(); }
-    Result<std::size_t> ReadAt(std::uint64_t offset, std::span<std::byte> into) const override {
-      if (offset >= bytes_.size()) return std::size_t{0};
-      const ByteView rest = bytes_.subspan(static_cast<std::size_t>(offset));
-      const std::size_t count = std::min(rest.size(), into.size());
-      std::copy_n(rest.begin(), count, into.begin());
-      return count;
-    }
-
-   private:
-    ByteView bytes_;
-  };
   ASSIGN_OR_RETURN(const auto metas, bolt::ReadMetas(FirstBytes(first_bytes)));
   const bolt::Meta* const newest = bolt::NewestOf(metas);
   constexpr std::uint64_t kMost = std::uint64_t{1} << 50;

@@ -50,6 +50,18 @@ class SnapshotDigest {
   std::uint64_t size_ = 0;
 };
 
+struct Digested : SnapshotDigest::Outcome {
+  std::string encryption;  // as EncryptionFinder says
+};
+
+// A file that may have been hashed when it was unpacked.
+class DigestedFile : public ReadableFile {
+ public:
+  virtual const std::optional<Digested>& digest() const = 0;
+};
+// Returns null for any other file.
+const Digested* KnownDigest(const ReadableFile& file);
+
 struct SnapshotFile {
   Verdict verdict = Verdict::kNotABackend;
   std::string reason;              // one line, for all but kTrailerMatches
@@ -85,6 +97,24 @@ struct AcceptOptions {
 // needs a walk of the tree which the judge was told to leave out. `label` is the file's name for
 // the message.
 Status Accept(const SnapshotFile& snapshot, const AcceptOptions& options, std::string_view label);
+
+// Pages in use of a packed full; etcd advises against more than 8 GiB.
+inline constexpr std::uint64_t kMaxFullSize = 64 * kGiB;
+// For the second meta page, whatever the size of pages is.
+inline constexpr std::size_t kDeclaredSizeNeeds = 64 * kKiB + 4096;
+// bbolt grows a file of up to 16 MiB to a power of two, and a larger one in steps of 16 MiB.
+inline std::uint64_t MaxFileSize(std::uint64_t in_use) { return 2 * in_use + 64 * kMiB; }
+
+// The first bytes of a file, which must outlive this.
+class FirstBytes final : public ReadableFile {
+ public:
+  explicit FirstBytes(ByteView bytes) : bytes_(bytes) {}
+  std::uint64_t size() const override { return bytes_.size(); }
+  Result<std::size_t> ReadAt(std::uint64_t offset, std::span<std::byte> into) const override;
+
+ private:
+  ByteView bytes_;
+};
 
 // Plain bytes of the pages in use, by the meta pages at its start: what a full will need on disk
 // before it is decompressed. `options` say how to open it. Errors: those of OpenObject and Accept.

@@ -16,7 +16,7 @@ Result<Source> VerifyChecksum(const Source& source, StoreObject& /*reading*/) {
   ASSIGN_OR_RETURN(const auto file, OpenPlainBase(source));
   Activity activity("verifying the snapshot", file->size());
   const auto progress = [&](std::uint64_t done, std::uint64_t) { activity.Reach(done); };
-  ASSIGN_OR_RETURN(const SnapshotFile judged, JudgeSnapshot(*file, {.progress = progress}));
+  ASSIGN_OR_RETURN(const SnapshotFile judged, source.base.Judge(*file, {.progress = progress}));
   RETURN_IF_ERROR(AcceptBase(source, judged));
   return source;
 }
@@ -65,6 +65,7 @@ Result<Source> SkipDamagedSnapshot(Source source) {
 
 Result<SnapshotDamage> FindDamage(const FileView& data, const etcd::Findings& old,
                                   const Source& source) {
+  if (source.base.copy) return SnapshotDamage();  // The plan states the loss of its repair.
   const auto open = [&] { return OpenPlainBase(source); };
   ASSIGN_OR_RETURN(etcd::Findings found, etcd::Inspect(BackendWithLog(nullptr, open),
                                                        {.progress = {}, .recover = false}));
@@ -94,7 +95,7 @@ Result<Source> FindSoundSource(const FileView& data, const etcd::Findings& old, 
   const bool has_choice = source.store && Fulls(*source.store).size() > 1;
   const bool is_corrupt = etcd::BackendIsLost(old);
   // Only this shows a corrupt value that an older snapshot has intact, if the member seems sound.
-  const bool inspects = is_corrupt || (has_choice && !source.in_store && source.base.is_bare());
+  const bool inspects = is_corrupt || (has_choice && !source.in_store && !source.base.is_stream);
   std::optional<Source> best;
   for (std::size_t tried = 0; tried < kMaxSnapshotsTried; ++tried) {
     // The restore itself reports a file that is unusable and that no other can replace.

@@ -2,8 +2,10 @@
 
 #include <tuple>
 
+#include "rescue/common/base/step_list.h"
 #include "rescue/common/base/watched_view.h"
-#include "rescue/etcd/backup/archive.h"
+#include "rescue/etcd/backup/backup_files.h"
+#include "rescue/etcd/backup/data_copy.h"
 #include "rescue/etcd/backup/events.h"
 
 namespace rescue::backup {
@@ -13,8 +15,6 @@ namespace {
 constexpr std::size_t kMaxEntries = 1'000'000;
 constexpr int kMaxDepth = 16;
 constexpr std::size_t kMaxForeign = 1000;
-constexpr std::size_t kEnoughBytes = 64;
-constexpr std::string_view kDeltaStart = "[{\"etcdEvent\"";
 
 // "Backup-1795252192": layout v1 has one for each full.
 bool IsSetFolder(std::string_view name) {
@@ -57,32 +57,22 @@ bool HasNamedFull(const Store& store) {
   });
 }
 
-// How a file without a backup's name begins.
-struct Start {
-  OpenOptions options;
-  Bytes bytes;
-};
-
-// `named` is what messages call it.
-Result<Start> ReadStart(const FileView& files, const std::string& path, const std::string& named) {
+// `named` is what messages call the file.
+Result<Packing> ReadStart(const FileView& files, const std::string& path,
+                          const std::string& named) {
   ASSIGN_OR_RETURN(const auto file, files.Open(path));
-  Start start;
-  ASSIGN_OR_RETURN(start.options, FindSnapshot(*file, path, named, ArchiveSearch::kFirstSnapshot));
-  ASSIGN_OR_RETURN(start.bytes, OpenObject(*file, start.options)->ReadUpTo(kEnoughBytes));
-  return start;
-}
-
-// A snapshot that has any name; its time is the one in its path, or the file's.
-StoreObject LooseObject(const std::string& path, const FileStatus& status) {
-  const Moment moment = MomentOf(status, path);
-  const ObjectName name{.created = moment.at};
-  return {path, name, status.size, /*layout=*/0, /*is_loose=*/true, moment.by_file};
+  ASSIGN_OR_RETURN(Packing packing, FindPacking(*file, path, named));
+  if (packing.is_archive) RETURN_IF_ERROR(CheckHasBackup(*file, packing, named));
+  return packing;
 }
 
 class Lister {
  public:
   Lister(const FileView& view, std::string_view root, std::string_view named)
-      : view_(view), root_(root), named_(named) {}
+      : view_(view), root_(root), named_(named) {
+    const auto status = view.Stat(root);
+    is_archive_ = status && status->type == FileType::kRegular;
+  }
 
   Status Walk(const std::string& folder, int depth) {
     ASSIGN_OR_RETURN(const auto entries, view_.List(folder));
@@ -93,7 +83,13 @@ class Lister {
           fmt::format("list the backups: found more than {} files and directories", kMaxEntries),
           "specify the directory that directly contains v1/ or v2/");
     }
+    const bool is_member = IsMemberDirectory(view_, folder, entries);
+    if (is_member) RETURN_IF_ERROR(AddCopy(folder));
     for (const auto& entry : entries) {
+      // A repair keeps old files under names such as snap.before-rebuild.
+      const std::string stem = entry.name.substr(0, entry.name.find('.'));
+      if (is_member && entry.type != FileType::kRegular && (stem == "snap" || stem == "wal"))
+        continue;
       RETURN_IF_ERROR(Take(JoinPath(folder, entry.name), entry, depth));
     }
     return {};
@@ -103,15 +99,7 @@ class Lister {
   Status LookIntoFiles() {
     KeepNewest();
     const bool has_names = !stores_.empty();
-    // Kubespray saves a copy of the data directory beside the snapshot: that one has more.
-    const auto is_snapshot = [](const std::string& path) {
-      return !path.ends_with("member/snap/db");
-    };
-    const auto copies = std::ranges::stable_partition(unnamed_, is_snapshot);
-    bool has_snapshots = false;
     for (const std::string& path : unnamed_) {
-      if (!copies.empty() && path == copies.front()) has_snapshots = !stores_.empty();
-      if (has_snapshots && !is_snapshot(path)) continue;
       if (has_names && !stores_.contains(PlaceOf(ParentPath(path)).prefix)) continue;
       const auto status = view_.Stat(path);
       // A backup job may have renamed the file since it was listed.
@@ -131,6 +119,13 @@ class Lister {
   }
 
   Catalogue Finish() {
+    const std::size_t snapshot_stores = stores_.size();
+    for (StoreObject& copy : copies_) {
+      const std::string prefix = snapshot_stores == 0   ? std::string(root_)
+                                 : snapshot_stores == 1 ? stores_.begin()->first
+                                                        : copy.path;
+      stores_[prefix].objects.push_back(std::move(copy));
+    }
     ForgetOthers();
     for (auto& [prefix, store] : stores_) {
       store.prefix = prefix;
@@ -141,18 +136,54 @@ class Lister {
           first_delta = std::min(first_delta, object.name.created);
       }
       for (StoreObject& object : store.objects) {
-        if (object.by_file) object.name.created = std::min(object.name.created, first_delta);
+        if (object.by_file && !object.is_copy)
+          object.name.created = std::min(object.name.created, first_delta);
       }
       std::ranges::sort(store.objects, MadeBefore);
+      // The directory of one store may contain another.
+      const auto is_inside = [&](const auto& other) {
+        return other.first != store.prefix &&
+               (store.prefix.empty() || other.first.starts_with(store.prefix + "/"));
+      };
+      const bool is_alone =
+          std::ranges::none_of(stores_, is_inside) || !store.objects.back().is_loose;
+      catalogue_.choices.push_back(
+          {"--from", NameBelow(named_, root_, is_alone ? prefix : store.objects.back().path)});
       catalogue_.stores.push_back(std::move(store));
     }
     return std::move(catalogue_);
   }
 
  private:
+  // A snapshot that has any name; its time is the one in its path, or the file's. The date of an
+  // archive does not tell its entries apart.
+  StoreObject LooseObject(const std::string& path, const FileStatus& status) const {
+    const Moment moment = MomentOf(status, path.substr(is_archive_ ? root_.size() : 0));
+    const ObjectName name{.created = moment.at};
+    return {path, name, status.size, /*layout=*/0, /*is_loose=*/true, moment.by_file};
+  }
+
+  // Its size and time are those of its database and WAL files.
+  Status AddCopy(const std::string& member) {
+    FileStatus all;
+    for (const std::string& directory : {JoinPath(member, "snap"), JoinPath(member, "wal")}) {
+      const auto status = view_.Stat(directory);
+      if (!status || status->type != FileType::kDirectory) continue;
+      ASSIGN_OR_RETURN(const auto entries, view_.List(directory));
+      for (const DirectoryEntry& entry : entries) {
+        if (entry.name != "db" && !entry.name.ends_with(".wal")) continue;
+        ASSIGN_OR_RETURN(const FileStatus file, view_.Stat(JoinPath(directory, entry.name)));
+        all.size += file.size;
+        all.modified = std::max(all.modified, file.modified);
+      }
+    }
+    copies_.emplace_back(LooseObject(member, all)).is_copy = true;
+    return {};
+  }
+
   Status Take(const std::string& path, const DirectoryEntry& entry, int depth) {
     if (entry.type == FileType::kDirectory) {
-      if (entry.name.starts_with('.')) {
+      if (entry.name.starts_with('.') && !is_archive_) {
         Foreign(path, "hidden directory");
       } else if (depth == kMaxDepth) {
         Foreign(path, "directory is nested too deeply");
@@ -219,28 +250,29 @@ class Lister {
     }
     std::erase_if(catalogue_.passed_over, [&](const PassedOver& each) {
       const std::string& path = each.object.path;
-      const bool is_named = each.reason.code == "packed" || each.reason.code == "data-directory" ||
-                            HasDate(LastName(path)) || shapes.contains(WithoutDigits(path));
+      const bool is_named = each.reason.code == "packed" || HasDate(LastName(path)) ||
+                            shapes.contains(WithoutDigits(path));
       return !is_named || each.object.name.created <= newest;
     });
   }
 
   // Into the store that it belongs to, if it is a backup.
-  Status Sort(StoreObject object, const Start& start, bool has_names) {
+  Status Sort(StoreObject object, const Packing& packing, bool has_names) {
     const std::string beside = PlaceOf(ParentPath(object.path)).prefix;
-    object.name.compression = start.options.compression;
-    if (AsText(start.bytes).starts_with(kDeltaStart)) {
-      const auto name = NameDelta(view_, object.path, start.options.compression);
+    object.name.compression = packing.compression;
+    object.is_archive = packing.is_archive;
+    if (StartsAsDelta(packing.start)) {
+      const auto name = NameDelta(view_, object.path, packing.compression);
       if (!name) return IsReadError(name.error()) ? Fail(name.error()) : Status();
       object.name = *name;
       object.is_loose = object.by_file = false;
       Add(beside, std::move(object));
-    } else if (!StartsAsBackend(start.bytes)) {
+    } else if (!packing.is_archive && !StartsAsBackend(packing.start)) {
       catalogue_.passed_over.push_back(
           {std::move(object),
            {ErrorKind::kDataDamaged, "snapshot-not-a-backend",
-            start.bytes.empty() ? "the file is empty"
-                                : "the file does not have an etcd database header",
+            packing.start.empty() ? "the file is empty"
+                                  : "the file does not have an etcd database header",
             "download the file again, or use another snapshot"}});
     } else if (!has_names || !HasNamedFull(stores_[beside])) {
       // kOps has a folder for each.
@@ -257,6 +289,8 @@ class Lister {
   std::size_t entries_ = 0;
   std::map<std::string, Store> stores_;
   std::vector<std::string> unnamed_;
+  std::vector<StoreObject> copies_;
+  bool is_archive_ = false;
   Catalogue catalogue_;
 };
 
@@ -283,6 +317,7 @@ std::vector<StoreObject> ChooseOlderSnapshots(const Store& store, std::string_vi
 std::string NameBelow(std::string_view named, std::string_view root, std::string_view path) {
   if (named.empty()) return std::string(path);
   if (!root.empty()) path.remove_prefix(std::min(root.size() + 1, path.size()));
+  if (path.empty()) return std::string(named);
   return fmt::format("{}{}{}", named, named.ends_with('/') ? "" : "/", path);
 }
 
@@ -319,11 +354,12 @@ Result<Store> OnlyStore(Catalogue catalogue) {
   for (const auto& store : catalogue.stores) {
     prefixes.push_back(store.prefix.empty() ? "the directory itself" : Printable(store.prefix));
   }
-  return Fail(ErrorKind::kUsage, "several-stores",
-              fmt::format("found backups in {}: {}",
-                          Plural(prefixes.size(), "# directory", "# directories"),
-                          fmt::join(prefixes, ", ")),
-              "specify one of these directories, or a snapshot in it");
+  return WithRetry(Fail(ErrorKind::kUsage, "several-stores",
+                        fmt::format("found backups in {}: {}",
+                                    Plural(prefixes.size(), "# directory", "# directories"),
+                                    fmt::join(prefixes, ", ")),
+                        "specify one of these directories, or a snapshot in it"),
+                   std::move(catalogue.choices));
 }
 
 }  // namespace rescue::backup

@@ -7,6 +7,7 @@
 // Where there is none of these, snapshots with any name count, each a full for itself: the folders
 // of k3s and RKE2, OpenShift, kOps and others. Their time is the one in their path, or the file's;
 // what they hold is told by their first bytes. A delta that lost its name is known by its events.
+// A copied data directory joins the snapshots, wherever it is.
 //
 // Both may stand side by side after an upgrade, and a folder with objects may stand alone
 // (pkg/snapstore/local_snapstore.go, List; pkg/miscellaneous,
@@ -27,7 +28,13 @@ struct StoreObject {
   int layout = 0;          // 1 or 2; 0: in neither kind of folder
   bool is_loose = false;   // a snapshot with another name, as clusters and people make them
   bool by_file = false;    // its time is only the file's
+  bool is_copy = false;    // a member directory, which counts as a loose full
+  bool is_archive = false;
 
+  // Only reading all of it shows its revision.
+  bool is_slow_to_open() const {
+    return is_copy || is_archive || name.compression != Compression::kNone;
+  }
   bool operator==(const StoreObject&) const = default;
 };
 
@@ -55,11 +62,17 @@ struct Store {
 };
 
 struct Catalogue {
-  std::vector<Store> stores;  // by prefix
+  std::vector<CommandOption> choices;  // --from for each store
+  std::vector<Store> stores;           // by prefix
   std::vector<ForeignFile> foreign;
   std::uint64_t foreign_count = 0;  // all of them; only the first 1000 are described
   // Foreign files that are named like snapshots and are none: empty, packed, not readable.
   std::vector<PassedOver> passed_over;
+
+  bool has_one_backup() const {
+    return stores.size() == 1 && stores[0].objects.size() == 1 && stores[0].objects[0].is_loose &&
+           passed_over.empty();
+  }
 };
 
 // The newest snapshot may have been made from data that was already corrupt. Returns up to two
@@ -70,7 +83,7 @@ std::vector<StoreObject> ChooseOlderSnapshots(const Store& store, std::string_vi
 // An object as the operator would name it, who named the folder `root` so.
 std::string NameBelow(std::string_view named, std::string_view root, std::string_view path);
 
-// Everything below `root`, which the operator has named so; links are not followed, hidden folders
+// Everything below `root`, which may be an archive (backup_files.h), and which the operator has named so; links are not followed, hidden folders
 // and what lies more than eight folders down are left alone. Errors: "not-found" (kUsage);
 // "store-too-large" (kRefused): more than a million entries.
 Result<Catalogue> ListStore(const FileView& view, std::string_view root,

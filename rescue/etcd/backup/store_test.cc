@@ -23,7 +23,7 @@ TEST_CASE("BothLayoutsAreFoundSideBySideAndWithoutAPrefix") {
   folder.Delta(history, 21, 30, 101);
   folder.In("etcd-main/v2").Full(history, 40, 200);
   folder.Delta(history, 41, 61, 201);
-  const auto view = RealFileSystem::OpenRoot(folder.path().string());
+  const auto view = testing::OpenBackupFiles(folder.path().string());
   REQUIRE(view);
   for (const char* root : {"", "etcd-main"}) {
     const auto catalogue = ListStore(**view, root);
@@ -75,7 +75,7 @@ TEST_CASE("HalfAMillionOldObjectsAreOnlyNames") {
   StoreFolder folder;
   folder.Full(history, 40, 20'000'000);
   folder.Delta(history, 41, 61, 20'000'001);
-  const auto view = RealFileSystem::OpenRoot(folder.path().string());
+  const auto view = testing::OpenBackupFiles(folder.path().string());
   const WithOldDeltas files(**view);
   const auto store = OnlyStore(ListStore(files, "").value());
   REQUIRE(store);
@@ -91,7 +91,7 @@ TEST_CASE("TwoStoresInOneFolderMustBeToldApart") {
   StoreFolder folder;
   folder.In("etcd-main/v2").Full(history, 11, 100);
   folder.In("etcd-events/v2").Full(history, 11, 100);
-  const auto view = RealFileSystem::OpenRoot(folder.path().string());
+  const auto view = testing::OpenBackupFiles(folder.path().string());
   const auto catalogue = ListStore(**view, "");
   REQUIRE(catalogue);
   const auto store = OnlyStore(*catalogue);
@@ -116,7 +116,7 @@ TEST_CASE("ForeignFilesAndLinksAreListedAndLeftAlone") {
                                   folder.path() / "etcd/v2/Full-00000000-00000099-999");
   std::filesystem::create_directory_symlink("/", folder.path() / "etcd/v2/more");
   std::filesystem::create_directories(folder.path() / "etcd/v2/Incr-00000012-00000013-102");
-  const auto view = RealFileSystem::OpenRoot(folder.path().string());
+  const auto view = testing::OpenBackupFiles(folder.path().string());
   const auto catalogue = ListStore(**view, "");
   REQUIRE(catalogue);
   CHECK(OnlyStore(*catalogue)->objects.size() == 1);
@@ -136,7 +136,7 @@ TEST_CASE("ASurveySaysWhatEveryObjectHolds") {
   folder.Full(history, 50, 100, /*held=*/53);
   folder.Delta(history, 51, 90, 101);
   folder.Delta(history, 91, 121, 102);
-  const auto view = RealFileSystem::OpenRoot(folder.path().string());
+  const auto view = testing::OpenBackupFiles(folder.path().string());
   const auto store = OnlyStore(*ListStore(**view, ""));
   REQUIRE(store);
   const Contents contents = ReadContents(**view, "", "");
@@ -169,7 +169,7 @@ TEST_CASE("ADamagedDeltaEndsWhatCanBeReached") {
   Bytes content = rescue::testing::ReadFileBytes(folder.path() / damaged);
   content.back() ^= std::byte{1};
   folder.File(damaged, content);
-  const auto view = RealFileSystem::OpenRoot(folder.path().string());
+  const auto view = testing::OpenBackupFiles(folder.path().string());
   const Contents contents = ReadContents(**view, "", "");
   const auto survey = SurveyStore(**view, *OnlyStore(*ListStore(**view, "")), contents);
   REQUIRE(survey);
@@ -182,7 +182,7 @@ TEST_CASE("AFullThatEndsBeforeItsNameIsDamaged") {
   const History history = testing::SampleHistory(60);
   StoreFolder folder;
   folder.Full(history, 50, 100, /*held=*/40);
-  const auto view = RealFileSystem::OpenRoot(folder.path().string());
+  const auto view = testing::OpenBackupFiles(folder.path().string());
   const Contents contents = ReadContents(**view, "", "");
   const auto survey = SurveyStore(**view, *OnlyStore(*ListStore(**view, "")), contents);
   REQUIRE(survey);

@@ -10,6 +10,8 @@
 
 #include "rescue/common/base/base.h"
 #include "rescue/common/base/checksum.h"
+#include "rescue/common/base/real_file_system.h"
+#include "rescue/etcd/backup/backup_files.h"
 #include "rescue/etcd/backup/stored_object.h"
 #include "rescue/etcd/mvcc/history_testing.h"
 #include "tests/support/fixtures.h"
@@ -154,17 +156,27 @@ inline Bytes Compress(ByteView plain, Compression compression) {
       return Deflate(plain, 15);
     case Compression::kLzw:
       return LzwEncoder().Encode(plain);
-    case Compression::kDeflate:
-      return Deflate(plain, -15);
+    default:
+      break;
   }
   throw std::runtime_error("compression");
 }
 
 inline std::string_view Ending(Compression compression) {
-  return WordFor(compression, {"", ".gz", ".zlib", ".Z", ".zip"});
+  return WordFor(compression, {"", ".gz", ".zlib", ".Z", ".zip", ".xz", ".zst", ".bz2", ".lz4"});
 }
 
 // ---- stores ----
+
+// Opens a directory as the program opens backups.
+inline Result<std::shared_ptr<const FileView>> OpenBackupFiles(
+    const std::string& directory,
+    std::shared_ptr<UnpackCache> cache = std::make_shared<UnpackCache>()) {
+  ASSIGN_OR_RETURN(const std::shared_ptr<const FileView> stored,
+                   RealFileSystem::OpenRoot(directory));
+  return std::shared_ptr<const FileView>(new BackupFiles(*stored, std::move(cache)),
+                                         [stored](const FileView* files) { delete files; });
+}
 
 // A folder that fills up with objects and is gone with the value.
 class StoreFolder {

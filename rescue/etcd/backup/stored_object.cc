@@ -2,6 +2,8 @@
 
 #include <zlib.h>
 
+#include "rescue/etcd/backup/archive.h"
+
 namespace rescue::backup {
 namespace {
 
@@ -42,18 +44,6 @@ std::string_view TakePiece(std::string_view& text) {
 constexpr std::size_t kInputPiece = 64 * kKiB;
 constexpr int kLargestWindow = 15;
 constexpr int kGzipWindowBits = kLargestWindow + 16;
-
-Error Broken(std::string_view code, const std::string& name, const std::string& reason) {
-  return {
-      ErrorKind::kDataDamaged, code, fmt::format("read {}: {}", name, reason),
-      Offer("download the file again[, or restore to an earlier revision with <--to-revision>]")};
-}
-
-Error TooLarge(const std::string& name, std::uint64_t limit) {
-  return {ErrorKind::kRefused, "object-too-large",
-          fmt::format("read {}: the content exceeds the size limit of {}", name, FormatSize(limit)),
-          "check where the file came from; it is too large to be a valid backup"};
-}
 
 // What a decoder makes of one piece of input.
 enum class Step { kMore, kEnd, kCorrupt };
@@ -171,8 +161,7 @@ class Lzw final : public Decoder {
 
 class Inflate final : public Decoder {
  public:
-  // zlib's own numbers: the largest window, with 16 more for the header of gzip, less than 0 for
-  // none.
+  // zlib's own numbers: the largest window, with 16 more for the header of gzip.
   explicit Inflate(int window) { ready_ = inflateInit2(&stream_, window) == Z_OK; }
   Inflate(const Inflate&) = delete;
   Inflate& operator=(const Inflate&) = delete;
@@ -210,25 +199,14 @@ class Inflate final : public Decoder {
   bool ready_ = false;
 };
 
-// Where the stored bytes end in the file.
-std::uint64_t EndOf(const ReadableFile& file, const OpenOptions& options) {
-  const auto& [offset, size] = options.stored;
-  return size == 0 ? std::max(file.size(), offset) : offset + size;
-}
-
 // An object that is stored as it is.
 class Plain final : public ByteSource {
  public:
   Plain(const ReadableFile& file, OpenOptions options)
-      : file_(&file),
-        options_(std::move(options)),
-        position_(options_.stored.offset),
-        end_(EndOf(file, options_)) {}
+      : file_(&file), options_(std::move(options)), end_(file.size()) {}
 
   Result<std::size_t> Read(std::span<std::byte> into) override {
-    if (end_ - options_.stored.offset > options_.limit) {
-      return Fail(TooLarge(options_.name, options_.limit));
-    }
+    if (end_ > options_.limit) return Fail(TooLarge(options_.name, options_.limit));
     std::size_t done = 0;
     while (done < into.size() && position_ < end_) {
       const auto want = std::min<std::uint64_t>(into.size() - done, end_ - position_);
@@ -248,7 +226,7 @@ class Plain final : public ByteSource {
  private:
   const ReadableFile* file_;
   OpenOptions options_;
-  std::uint64_t position_;
+  std::uint64_t position_ = 0;
   std::uint64_t end_;
 };
 
@@ -258,8 +236,7 @@ class Decoded final : public ByteSource {
       : file_(&file),
         options_(std::move(options)),
         decoder_(std::move(decoder)),
-        next_(options_.stored.offset),
-        end_(EndOf(file, options_)) {}
+        end_(file.size()) {}
 
   Result<std::size_t> Read(std::span<std::byte> into) override {
     if (error_) return Fail(*error_);
@@ -353,80 +330,32 @@ class Decoded final : public ByteSource {
   OpenOptions options_;
   std::unique_ptr<Decoder> decoder_;
   Bytes buffer_;
-  ByteView input_;      // the unused end of buffer_
-  std::uint64_t next_;  // in the file: what comes after buffer_
+  ByteView input_;          // the unused end of buffer_
+  std::uint64_t next_ = 0;  // in the file: what comes after buffer_
   std::uint64_t end_;
   std::uint64_t produced_ = 0;
   bool ended_ = false;
   std::optional<Error> error_;
 };
 
-// An entry of an archive.
-class Part final : public ByteSource {
- public:
-  Part(std::unique_ptr<ByteSource> whole, Piece piece, std::uint64_t limit, std::string name)
-      : whole_(std::move(whole)),
-        skip_(piece.offset),
-        left_(piece.size),
-        limit_(limit),
-        name_(std::move(name)) {}
+}  // namespace
 
-  Result<std::size_t> Read(std::span<std::byte> into) override {
-    Bytes skipped(std::min<std::uint64_t>(skip_, kInputPiece));
-    while (skip_ > 0) {
-      const auto next = std::span(skipped).first(std::min<std::uint64_t>(skip_, skipped.size()));
-      ASSIGN_OR_RETURN(const std::size_t count, whole_->Read(next));
-      if (count == 0) return Fail(Short());
-      skip_ -= count;
-    }
-    const auto wanted = std::min<std::uint64_t>(into.size(), left_);
-    if (wanted > limit_) return Fail(TooLarge(name_, limit_));
-    ASSIGN_OR_RETURN(const std::size_t count, whole_->Read(into.first(wanted)));
-    if (count < wanted) return Fail(Short());
-    left_ -= count;
-    limit_ -= count;
-    return count;
-  }
-  std::uint64_t stored_position() const override { return whole_->stored_position(); }
-  std::unique_ptr<ByteSource> Clone() const override {
-    return std::make_unique<Part>(whole_->Clone(), Piece{skip_, left_}, limit_, name_);
-  }
-
- private:
-  Error Short() const {
-    return Broken("object-truncated", name_,
-                  "the archive is truncated in the middle of the snapshot");
-  }
-
-  std::unique_ptr<ByteSource> whole_;
-  std::uint64_t skip_;
-  std::uint64_t left_;
-  std::uint64_t limit_;
-  std::string name_;
-};
-
-std::unique_ptr<ByteSource> OpenAll(const ReadableFile& file, OpenOptions options) {
-  if (options.compression == Compression::kNone) {
-    return std::make_unique<Plain>(file, std::move(options));
-  }
-  std::unique_ptr<Decoder> decoder;
-  if (options.compression == Compression::kLzw) {
-    decoder = std::make_unique<Lzw>();
-  } else {
-    decoder =
-        std::make_unique<Inflate>(options.compression == Compression::kGzip   ? kGzipWindowBits
-                                  : options.compression == Compression::kZlib ? kLargestWindow
-                                                                              : -kLargestWindow);
-  }
-  return std::make_unique<Decoded>(file, std::move(options), std::move(decoder));
+Error Broken(std::string_view code, const std::string& name, const std::string& reason) {
+  return {
+      ErrorKind::kDataDamaged, code, fmt::format("read {}: {}", name, reason),
+      Offer("download the file again[, or restore to an earlier revision with <--to-revision>]")};
 }
 
-}  // namespace
+Error TooLarge(const std::string& name, std::uint64_t limit) {
+  return {ErrorKind::kRefused, "object-too-large",
+          fmt::format("read {}: the content exceeds the size limit of {}", name, FormatSize(limit)),
+          "check where the file came from; it is too large to be a valid backup"};
+}
 
 std::string_view Name(ObjectKind kind) { return kind == ObjectKind::kFull ? "full" : "delta"; }
 
 std::string_view Name(Compression compression) {
-  return WordFor(compression, {"none", "gzip", "zlib", "lzw", "zip"});
+  return WordFor(compression, {"none", "gzip", "zlib", "lzw", "zip", "xz", "zstd", "bzip2", "lz4"});
 }
 
 std::optional<ObjectName> ParseObjectName(std::string_view file_name) {
@@ -484,13 +413,24 @@ Result<Bytes> ByteSource::ReadUpTo(std::size_t count) {
   return bytes;
 }
 
+Status ByteSource::SkipRest() {
+  for (Bytes buffer(kInputPiece);;) {
+    ASSIGN_OR_RETURN(const std::size_t count, Read(buffer));
+    if (count == 0) return {};
+  }
+}
+
 std::unique_ptr<ByteSource> OpenObject(const ReadableFile& file, OpenOptions options) {
-  const Piece plain = options.plain;
-  if (plain.size == 0) return OpenAll(file, std::move(options));
-  const std::string name = options.name;
-  // The limit is the entry's, not that of what lies before it.
-  const std::uint64_t limit = std::exchange(options.limit, ~std::uint64_t{0});
-  return std::make_unique<Part>(OpenAll(file, std::move(options)), plain, limit, name);
+  if (options.is_bare()) return std::make_unique<Plain>(file, std::move(options));
+  if (!IsSeekable(options.compression)) return OpenWithLibarchive(file, std::move(options));
+  std::unique_ptr<Decoder> decoder;
+  if (options.compression == Compression::kLzw) {
+    decoder = std::make_unique<Lzw>();
+  } else {
+    const bool is_gzip = options.compression == Compression::kGzip;
+    decoder = std::make_unique<Inflate>(is_gzip ? kGzipWindowBits : kLargestWindow);
+  }
+  return std::make_unique<Decoded>(file, std::move(options), std::move(decoder));
 }
 
 }  // namespace rescue::backup

@@ -24,11 +24,18 @@ enum class Compression {
   kGzip,
   kZlib,
   kLzw,
-  kDeflate,  // of a .zip's entry: what zlib makes, without a header
+  kZip,  // of its entries; such a file cannot be opened as one stream
+  kXz,
+  kZstd,
+  kBzip2,
+  kLz4,
 };
 
 std::string_view Name(ObjectKind kind);          // "full", "delta"
-std::string_view Name(Compression compression);  // "none", "gzip", "zlib", "lzw", "zip"
+std::string_view Name(Compression compression);  // "none", "gzip", "zlib", ...
+
+// Returns true if OpenSeekable can read it.
+inline bool IsSeekable(Compression compression) { return compression <= Compression::kLzw; }
 
 struct ObjectName {
   ObjectKind kind = ObjectKind::kFull;
@@ -68,18 +75,12 @@ class ByteSource {
   virtual Result<std::size_t> Read(std::span<std::byte> into) = 0;
   // The same into memory of its own.
   Result<Bytes> ReadUpTo(std::size_t count);
+  // Reads to the end, where a checksum may be.
+  Status SkipRest();
   // Bytes of the stored object that were read so far, for progress.
   virtual std::uint64_t stored_position() const = 0;
   // A second stream that goes on from the same place; nullptr where that is not possible.
   virtual std::unique_ptr<ByteSource> Clone() const { return nullptr; }
-};
-
-// A run of bytes; with size 0 all of them.
-struct Piece {
-  std::uint64_t offset = 0;
-  std::uint64_t size = 0;
-
-  bool operator==(const Piece&) const = default;
 };
 
 struct OpenOptions {
@@ -88,14 +89,13 @@ struct OpenOptions {
   std::uint64_t limit = 0;
   // How messages call the object: its path in the store.
   std::string name;
-  Piece stored = {};  // what is compressed: all of the file, or an entry of an archive
-  Piece plain = {};   // what is wanted of the plain bytes: all, or an entry of an archive in them
 
-  // The file is what is wanted.
-  bool is_bare() const {
-    return compression == Compression::kNone && stored == Piece{} && plain == Piece{};
-  }
+  bool is_bare() const { return compression == Compression::kNone; }
 };
+
+// The errors of a ByteSource.
+Error Broken(std::string_view code, const std::string& name, const std::string& reason);
+Error TooLarge(const std::string& name, std::uint64_t limit);
 
 // `file` must outlive the source. Errors of Read (kDataDamaged): "object-truncated" it ends in the
 // middle, "object-corrupt" it is not what its ending says, or its own checksum (gzip, zlib) is

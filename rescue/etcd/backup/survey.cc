@@ -1,7 +1,6 @@
 #include "rescue/etcd/backup/survey.h"
 
 #include "rescue/common/base/watched_view.h"
-#include "rescue/etcd/backup/archive.h"
 #include "rescue/etcd/backup/events.h"
 
 namespace rescue::backup {
@@ -10,11 +9,11 @@ namespace {
 // How many stored bytes of an object were read.
 using ObjectProgress = std::function<void(std::uint64_t)>;
 
-Status SurveyFull(const FileView& files, const Contents& contents, SurveyedObject& found,
-                  const ObjectProgress& progress) {
+Status SurveyObject(const FileView& files, const Contents& contents, SurveyedObject& found,
+                    const ObjectProgress& progress) {
   const StoreObject& full = found.object;
-  ASSIGN_OR_RETURN(const auto file,
-                   OpenFull(files, full.path, contents.name ? contents.name(full) : ""));
+  ASSIGN_OR_RETURN(const Full base,
+                   FindFull(files, full.path, contents.name ? contents.name(full) : full.path));
   JudgeOptions judge;
   judge.progress = [&](std::uint64_t done, std::uint64_t size) {
     // The digest, then perhaps the pages: no more than what is stored.
@@ -23,9 +22,7 @@ Status SurveyFull(const FileView& files, const Contents& contents, SurveyedObjec
                                                     static_cast<double>(done) /
                                                     static_cast<double>(size)));
   };
-  ASSIGN_OR_RETURN(found.snapshot, JudgeSnapshot(*file, judge));
-  RETURN_IF_ERROR(
-      Accept(*found.snapshot, {.hash_mismatch = false, .in_store = !full.is_loose}, full.path));
+  RETURN_IF_ERROR(SurveyFull(files, base, full.path, judge, !full.is_loose, found.snapshot));
   if (found.snapshot->revision >= full.name.last) return {};
   return Fail(
       ErrorKind::kDataDamaged, "full-short",
@@ -85,24 +82,16 @@ void FollowChain(const Contents& contents, StoreSurvey& survey) {
 
 }  // namespace
 
-Result<std::unique_ptr<ReadableFile>> OpenFull(const FileView& files, const std::string& path,
-                                               const std::string& shown) {
-  ASSIGN_OR_RETURN(auto file, files.Open(path));
-  ASSIGN_OR_RETURN(OpenOptions options, FindSnapshot(*file, path, shown.empty() ? path : shown));
-  if (!options.is_bare()) {
-    ASSIGN_OR_RETURN(const std::uint64_t declared, DeclaredBackendSize(*file, options));
-    if (declared > kMaxFullSize) {
-      return Fail(
-          ErrorKind::kRefused, "object-too-large",
-          fmt::format("read {}: the database header declares a size of {}, which is too large",
-                      path, FormatSize(declared)),
-          "check where the file came from; etcd does not support a database of this size");
-    }
-    // bbolt allocates at most as much ahead: up to 16 MiB it doubles the file, then it adds 16 MiB
-    // (bolt_unix.go, mmap sizes; db.go, DB.grow).
-    options.limit = 2 * declared + 64 * kMiB;
+Status SurveyFull(const FileView& files, const Full& full, const std::string& shown,
+                  const JudgeOptions& options, bool in_store, std::optional<SnapshotFile>& found) {
+  ASSIGN_OR_RETURN(const auto file, full.Open(files));
+  ASSIGN_OR_RETURN(found, full.Judge(*file, options));
+  if (full.copy && !full.copy->damage.empty()) {
+    found->verdict = Verdict::kDamaged;
+    found->reason = "the copy can only be restored with a loss: " + full.copy->damage;
   }
-  return OpenSeekable(std::move(file), std::move(options));
+  if (!options.read && found->verdict == Verdict::kNoTrailer) return {};
+  return Accept(*found, {.hash_mismatch = false, .in_store = in_store}, shown);
 }
 
 Result<StoreSurvey> SurveyStore(const FileView& view, const Store& store, const Contents& contents,
@@ -119,7 +108,7 @@ Result<StoreSurvey> SurveyStore(const FileView& view, const Store& store, const 
     SurveyedObject& found = survey.objects.emplace_back(object, options.read);
     if (!found.read) continue;
     Status read = ReadAll(view, [&](const FileView& files) {
-      return object.name.kind == ObjectKind::kFull ? SurveyFull(files, contents, found, progress)
+      return object.name.kind == ObjectKind::kFull ? SurveyObject(files, contents, found, progress)
                                                    : SurveyDelta(files, found, progress);
     });
     if (!read) found.problem = std::move(read).error();

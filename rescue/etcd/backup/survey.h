@@ -4,12 +4,9 @@
 
 #include "rescue/common/base/base.h"
 #include "rescue/etcd/backup/chain.h"
-#include "rescue/etcd/backup/snapshot_file.h"
+#include "rescue/etcd/backup/full.h"
 
 namespace rescue::backup {
-
-// Pages in use of a compressed full; etcd advises against more than 8 GiB.
-inline constexpr std::uint64_t kMaxFullSize = std::uint64_t{64} << 30;
 
 struct SurveyedObject {
   StoreObject object;
@@ -39,10 +36,9 @@ struct StoreSurvey {
 Result<StoreSurvey> SurveyStore(const FileView& view, const Store& store, const Contents& contents,
                                 const JudgeOptions& options = {});
 
-// A full, plain or compressed, as a file that can be read anywhere. No more is decompressed than fits
-// to what its own meta pages say. Errors: those of OpenSeekable and DeclaredBackendSize.
-// Printed commands call the file `shown`, if that is given.
-Result<std::unique_ptr<ReadableFile>> OpenFull(const FileView& files, const std::string& path,
-                                               const std::string& shown = {});
+// Reads one snapshot or copy. `found` is set unless it cannot be opened. Errors: those of Accept,
+// for which a copy is damaged if its repair loses writes.
+Status SurveyFull(const FileView& files, const Full& full, const std::string& shown,
+                  const JudgeOptions& options, bool in_store, std::optional<SnapshotFile>& found);
 
 }  // namespace rescue::backup

@@ -68,6 +68,7 @@ struct LossCause {
     kUnknownBump,        // The WAL cannot be renumbered, as `entry` shows.
     // Between the member and a backup:
     kCorruptBackup,
+    kDamagedCopy,  // `evidence` is what the repair of a copied data directory loses.
     kBeyondWal,    // `count` entries after `entry` are only in the corrupt database.
     kLaterWrites,  // `count` writes at most
     kNoLaterWrites,

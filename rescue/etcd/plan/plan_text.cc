@@ -74,6 +74,8 @@ Prose DescribeCause(const LossCause& cause) {
       return fmt::format("WAL entry {} names a revision that its replay cannot reach", entry);
     case kCorruptBackup:
       return "what was already corrupt when the backup was made: " + evidence;
+    case kDamagedCopy:
+      return "of the copy itself, " + evidence;
     case kBeyondWal:
       return fmt::format(
           "the writes of {} or more entries: this member's WAL ends at entry {}, but its corrupt "

@@ -43,7 +43,9 @@ struct WeighedResult {
   bool HasDeleted(const KeyVersion& write) const {
     const PlanFacts& facts = way.facts;
     if (write.modified > way.keys->compacted) return false;
-    if (way.kind == WayOut::Kind::kRestore) return !facts.HasCause(LossCause::Kind::kCorruptBackup);
+    if (way.kind == WayOut::Kind::kRestore)
+      return !facts.HasCause(LossCause::Kind::kCorruptBackup) &&
+             (!facts.HasCause(LossCause::Kind::kDamagedCopy) || !facts.loss.unproven);
     if (in_doubt.contains(write.key)) return false;
     return std::ranges::none_of(facts.gaps, [&](const auto& gap) {
       return gap.first <= write.modified && write.modified <= gap.second;

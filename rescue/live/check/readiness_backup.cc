@@ -54,7 +54,7 @@ std::string FindNewerFailure(const session::OpenBackups& backups,
         each.object.name.created >= full.name.created) {
       return fmt::format(
           "{}, {}: {}", Printable(each.object.path),
-          each.problem->code == "packed" ? "cannot be checked" : "is truncated or corrupt",
+          backup::IsUnread(*each.problem) ? "cannot be checked" : "is truncated or corrupt",
           each.problem->message);
     }
   }
@@ -99,7 +99,7 @@ Status CheckRestorable(const session::OpenBackups& backups, const report::Backup
   if (listing.newest.revision == 0) {
     if (!listing.obstacle) return concern("no restorable backup was found", save);
     const Error& obstacle = *listing.obstacle;
-    if (obstacle.code == "backup-unfinished" || obstacle.code == "packed") return Fail(obstacle);
+    if (backup::IsUnread(obstacle)) return Fail(obstacle);
     return concern(obstacle.message,
                    obstacle.code == "several-clusters" && !save.empty()
                        ? "give each cluster a directory of its own for its backups"
@@ -149,6 +149,7 @@ Status CheckRestorable(const session::OpenBackups& backups, const report::Backup
 Status CheckPlace(const session::BackupOptions& options, const BackupCheck& check,
                   Readiness& readiness) {
   ASSIGN_OR_RETURN(auto backups, session::OpenBackups::Open(options, live::ThisNode()));
+  backups.HideMember(check.target);
   ASSIGN_OR_RETURN(const auto listing, session::ListBackups(backups, /*read=*/true));
   const BackupHistory history =
       CheckLineage(check.target, check.observed, options, backups, listing, readiness);

@@ -97,9 +97,8 @@ Result<bool> ValueCheck::Compare(const session::OpenBackups& backups, const std:
       (asks_keys && backup::IsSeenToFork(*target_.data, findings_.backend_path, snapshot)))
     return false;
   RETURN_IF_ERROR(JudgeSavedValues(snapshot, keys_, records));
-  backups_.push_back({backups.is_file() ? backups.label()
-                                        : backup::NameBelow(backups.label(), backups.path(), path),
-                      std::move(records)});
+  backups_.push_back(
+      {backup::NameBelow(backups.label(), backups.path(), path), std::move(records)});
   return true;
 }
 

@@ -1,5 +1,6 @@
 #include "rescue/live/undelete/deleted_values.h"
 
+#include "rescue/etcd/backup/restore_builder.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/mvcc/key_request.h"
 #include "rescue/etcd/mvcc/stable_read.h"
@@ -27,30 +28,12 @@ Result<std::optional<etcd::Backend>> ReadBackendBeside(const FileView& data) {
   return etcd::ReadOneCommit<std::optional<etcd::Backend>>(data, etcd::kBackendPath, read);
 }
 
-class SnapshotView final : public FileView {
- public:
-  explicit SnapshotView(const ReadableFile& snapshot) : snapshot_(snapshot) {}
-  Result<std::unique_ptr<ReadableFile>> Open(std::string_view path) const override {
-    if (path != etcd::kBackendPath) return FailErrno("open", path, ENOENT);
-    const std::shared_ptr<const ReadableFile> borrowed(&snapshot_, [](const auto*) {});
-    return std::make_unique<FilePrefix>(borrowed, snapshot_.size());
-  }
-  Result<FileStatus> Stat(std::string_view path) const override {
-    if (path != etcd::kBackendPath) return FailErrno("stat", path, ENOENT);
-    return FileStatus{.type = FileType::kRegular, .size = snapshot_.size(), .attributes = {}};
-  }
-  Result<std::vector<DirectoryEntry>> List(std::string_view path) const override {
-    return FailErrno("list", path, ENOENT);
-  }
-
- private:
-  const ReadableFile& snapshot_;
-};
-
 }  // namespace
 
 std::unique_ptr<FileView> ViewOfSnapshot(const ReadableFile& snapshot) {
-  return std::make_unique<SnapshotView>(snapshot);
+  const std::shared_ptr<const ReadableFile> borrowed(&snapshot, [](const auto*) {});
+  return std::make_unique<backup::BackendWithLog>(
+      nullptr, [borrowed] { return std::make_unique<FilePrefix>(borrowed, borrowed->size()); });
 }
 
 Result<std::unique_ptr<LostValues>> LostValues::Find(const DataSource& source,

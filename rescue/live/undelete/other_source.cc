@@ -73,13 +73,13 @@ Status OtherSource::Open(const session::BackupOptions& options, bool is_diverged
     if (target != nullptr && target->volume == nullptr &&
         std::filesystem::equivalent(datadir::RealPathOf(*target) + "/member", member->path,
                                     error)) {
-      return Fail(ErrorKind::kUsage, "data-directory",
+      return Fail(ErrorKind::kUsage, "inside-member",
                   fmt::format("cannot compare {} with itself", Printable(options.from, 400)),
                   "name the data of a member that was kept with --data-dir");
     }
     // The paths are on this machine, even if the target is a disk.
     ASSIGN_OR_RETURN(files_, datadir::OpenSetAside(datadir::Target(), *member));
-    RETURN_IF_ERROR(CompareDirectory(options.from, cluster));
+    RETURN_IF_ERROR(CompareDirectory(*files_, options.from, cluster));
   } else {
     ASSIGN_OR_RETURN(auto backups, session::OpenBackups::Open(options, live::ThisNode()));
     if (backups_.emplace(std::move(backups)).is_file()) {
@@ -114,9 +114,10 @@ Status OtherSource::Compare(const std::string& label, KeyStates copy, const Data
   return {};
 }
 
-Status OtherSource::CompareDirectory(const std::string& label, const DataSource& cluster) {
-  ASSIGN_OR_RETURN(const etcd::Findings findings, etcd::Inspect(*files_));
-  ASSIGN_OR_RETURN(repaired_, edit::MakeOverlay(*files_, findings.amends));
+Status OtherSource::CompareDirectory(const FileView& files, const std::string& label,
+                                     const DataSource& cluster) {
+  ASSIGN_OR_RETURN(const etcd::Findings findings, etcd::Inspect(files));
+  ASSIGN_OR_RETURN(repaired_, edit::MakeOverlay(files, findings.amends));
   auto copy = KeyStates::Read(*repaired_, findings.backend ? findings.backend_path : "",
                               findings.log.has_value());
   if (!copy) return Fail(std::move(copy.error().Within("cannot read " + Printable(label, 400))));
@@ -127,8 +128,13 @@ Status OtherSource::CompareDirectory(const std::string& label, const DataSource&
 }
 
 Status OtherSource::CompareSnapshot(bool is_diverged, const DataSource& cluster) {
-  ASSIGN_OR_RETURN(snapshot_,
-                   backup::OpenFull(backups_->files(), backups_->path(), backups_->label()));
+  ASSIGN_OR_RETURN(const auto full,
+                   backup::FindFull(backups_->files(), backups_->path(), backups_->label()));
+  if (full.copy) {
+    copy_ = full.copy;
+    return CompareDirectory(*copy_->views.front(), backups_->label(), cluster);
+  }
+  ASSIGN_OR_RETURN(snapshot_, full.Open(backups_->files()));
   files_ = ViewOfSnapshot(*snapshot_);
   auto copy = KeyStates::Read(*files_, etcd::kBackendPath, /*has_wal=*/false);
   Status compared = copy ? Compare(backups_->label(), *std::move(copy), cluster)

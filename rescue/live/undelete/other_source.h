@@ -21,12 +21,14 @@ class OtherSource {
   bool has_unexplained_keys() const { return has_unexplained_keys_; }
 
  private:
-  Status CompareDirectory(const std::string& label, const DataSource& cluster);
+  Status CompareDirectory(const FileView& files, const std::string& label,
+                          const DataSource& cluster);
   Status CompareSnapshot(bool is_diverged, const DataSource& cluster);
   Status Compare(const std::string& label, KeyStates copy, const DataSource& cluster);
   Status VisitStore(const DataSource& cluster, const BackupVisitor& visitor) const;
 
   std::optional<session::OpenBackups> backups_;
+  std::shared_ptr<const backup::DataCopy> copy_;  // in an archive
   std::unique_ptr<ReadableFile> snapshot_;
   std::unique_ptr<FileView> files_;
   std::unique_ptr<FileView> repaired_;  // `files_`, with a corrupt database repaired in memory

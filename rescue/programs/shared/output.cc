@@ -79,8 +79,6 @@ void PrintErrorWithAdvice(const Error& error,
   bool is_redundant = error.steps.empty() ? error.code == "members-answer"
                                           : compat::Contains(kRepeated, error.code);
   is_redundant |= is_diagnosed && error.code == "permission";
-  is_redundant |= !error.steps.empty() && error.steps.back().action == Action::kPlan &&
-                  error.hint == InOneLine({error.steps.front()});
   if (!error.hint.empty() && !(has_next && is_redundant)) {
     talk.Lines({has_next ? report::TextLine("  hint: ", error.hint) : text.back()});
   }

@@ -33,8 +33,10 @@ std::vector<report::AnswerLine> Show(const std::vector<WholeCommand>& commands, 
   });
   std::string label = is_override ? "override" : "next";
   if (commands.size() > 1) {
-    lines.push_back(
-        {std::exchange(label, ""), "choose the command that names this node's etcd member:"});
+    const bool is_member = compat::Contains(commands[0].options, "--name", &CommandOption::name);
+    lines.push_back({std::exchange(label, ""),
+                     fmt::format("choose the command that names {}:",
+                                 is_member ? "this node's etcd member" : "the backup to restore")});
   }
   for (const WholeCommand& command : commands) {
     std::string text = words.without(verb, command.options);
@@ -94,11 +96,9 @@ std::vector<report::AnswerLine> LinesAfterRefusal(const RefusedCommand& refused,
     report::SaySteps("next", steps, next);
     return next;
   }
-  // These steps unpack a backup, move a copy into place, or renew the certificates.
+  // These steps renew the certificates.
   const bool is_expired = error.code == "certificates-ended";
-  if (next.empty() && !error.steps.empty() &&
-      (is_expired || error.code == "data-directory" ||
-       error.steps.back().action == Action::kPlan)) {
+  if (next.empty() && !error.steps.empty() && is_expired) {
     report::SaySteps("next", error.steps, next);
     return next;
   }

@@ -44,7 +44,7 @@ TEST_CASE("AStoreIsListedWithWhatItHoldsAndWhereItLeads") {
   CHECK(text.find("intact, revision 22") != std::string::npos);
 }
 
-TEST_CASE("WhereAWholeDataDirectoryWasSavedWithTheSnapshotItIsTheSurvivor") {
+TEST_CASE("ANewerDataDirectoryBesideTheSnapshotIsRestored") {
   StoreFolder folder;
   const auto history = backup::testing::SampleHistory(60);
   folder.Full(history, 20, 100);
@@ -52,8 +52,8 @@ TEST_CASE("WhereAWholeDataDirectoryWasSavedWithTheSnapshotItIsTheSurvivor") {
   const std::string saved = folder.path().string();
   const auto [status, document] = Ask({"plan", saved + "/new", "--from", saved, "--name", "m3",
                                        "--peer-url", "http://10.0.0.3:2380"});
-  CHECK(status == 2);
-  CHECK(document["error"]["hint"].get<std::string>().ends_with(saved + "/member/snap/db"));
+  REQUIRE(status == 0);
+  CHECK(document["backup"]["revision"] == 61);
 }
 
 TEST_CASE("AWebAddressIsAnsweredWithTheCommandThatFetchesIt") {

@@ -189,6 +189,13 @@ class Search {
 
 std::vector<WholeCommand> FindWholeCommands(Request request, const Outcome& outcome,
                                             const Error& error) {
+  // These are not planned, because each plan would unpack the archive again.
+  if (error.code == "several-clusters" || error.code == "several-stores") {
+    std::vector<WholeCommand> choices;
+    for (const CommandOption& option : error.retry | std::views::take(kMaxPlans))
+      choices.emplace_back().options = {option};
+    return choices;
+  }
   request.command = session::Command::kPlan;
   request.confirm = nullptr;
   request.quick = false;

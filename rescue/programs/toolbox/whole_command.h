@@ -17,7 +17,7 @@ struct WholeCommand {
   std::shared_ptr<const session::Outcome> planned;  // of `plan` with the options, if that succeeds
 };
 
-// Returns one command, or one for each member if the data does not show which member this is. The
+// Returns one command, or one for each member or backup that the operator has to choose from. The
 // result is empty if options cannot make the request work. After "no-target", the request has the
 // data directory that was not named, and has not been run yet.
 std::vector<WholeCommand> FindWholeCommands(session::Request request,

@@ -4,16 +4,14 @@
 
 #include "rescue/common/base/linked_files.h"
 #include "rescue/common/edit/without_exchange.h"
-#include "rescue/etcd/backup/archive.h"
+#include "rescue/etcd/backup/data_copy.h"
 #include "rescue/etcd/backup/restore_builder.h"
 #include "rescue/etcd/raftlog/log.h"
-#include "rescue/repair/datadir/etcd_user.h"
 #include "rescue/repair/datadir/rejoin_marker.h"
 
 namespace rescue::datadir {
 namespace {
 
-using backup::UnusedPath;
 using Origin = SetAside::Origin;
 
 // Bounds the work in a directory that holds very many copies.
@@ -23,37 +21,6 @@ Result<std::unique_ptr<RealFileSystem>> OpenBeside(const Target& target, const s
   return target.volume != nullptr ? target.volume->OpenAsRoot(path)
                                   : RealFileSystem::OpenRoot(path);
 }
-
-// Shows a directory as member/, and possibly another one as member/wal.
-class MemberView final : public FileView {
- public:
-  MemberView(std::unique_ptr<FileView> member, std::unique_ptr<FileView> wal)
-      : member_(std::move(member)), wal_(std::move(wal)) {}
-
-  Result<std::unique_ptr<ReadableFile>> Open(std::string_view path) const override {
-    const auto [view, rest] = Resolve(path);
-    return view->Open(rest);
-  }
-  Result<FileStatus> Stat(std::string_view path) const override {
-    const auto [view, rest] = Resolve(path);
-    return view->Stat(rest);
-  }
-  Result<std::vector<DirectoryEntry>> List(std::string_view path) const override {
-    if (path.empty()) return std::vector<DirectoryEntry>{{"member", FileType::kDirectory}};
-    const auto [view, rest] = Resolve(path);
-    return view->List(rest);
-  }
-
- private:
-  std::pair<const FileView*, std::string_view> Resolve(std::string_view path) const {
-    if (auto rest = node::After(path, etcd::kLogDirectory); rest && wal_)
-      return {wal_.get(), *rest};
-    return {member_.get(), node::After(path, "member").value_or(path)};
-  }
-
-  std::unique_ptr<FileView> member_;
-  std::unique_ptr<FileView> wal_;
-};
 
 Origin OriginOf(std::string_view name) {
   if (name.starts_with(kBeforeRejoin)) return Origin::kRejoin;
@@ -65,6 +32,13 @@ Origin OriginOf(std::string_view name) {
 bool PathExists(const std::string& path) {
   std::error_code error;
   return std::filesystem::exists(path, error);
+}
+
+// Returns `wanted`, with a number appended if it exists.
+std::string UnusedPath(const std::string& wanted) {
+  std::string path = wanted;
+  for (int number = 2; PathExists(path); ++number) path = fmt::format("{}-{}", wanted, number);
+  return path;
 }
 
 // With -T, mv fails if `to` has any content. Without it, mv would move `from` into that directory.
@@ -86,12 +60,6 @@ std::string PutBackInPlace(const Target& target, const SetAside& copy) {
       ShellWord(replaced_wal), ShellWord(member + "/snap"), ShellWord(wal),
       MoveCommand(member + "/snap", UnusedPath(copy.path + "/replacement")),
       MoveCommand(copy.path + "/snap", member + "/snap"), ShellWord(old_wal));
-}
-
-// The paths at which copies are prepared begin with this. It is on the data's file system.
-std::string StagingPrefix(const Target& target) {
-  const std::string data = RealPathOf(target);
-  return data + (IsMountPoint(data) ? "/unpacked" : ".unpacked");
 }
 
 }  // namespace
@@ -125,12 +93,14 @@ std::vector<SetAside> ListCopies(const Target& target) {
 }
 
 Result<std::unique_ptr<FileView>> OpenSetAside(const Target& target, const SetAside& copy) {
-  ASSIGN_OR_RETURN(auto member, OpenBeside(target, copy.path));
-  std::unique_ptr<FileView> wal;
+  backup::SharedDirectory member;
+  ASSIGN_OR_RETURN(member.files, OpenBeside(target, copy.path));
+  backup::SharedDirectory wal{member.files, "wal"};
   if (!copy.wal_path.empty()) {
-    ASSIGN_OR_RETURN(wal, OpenBeside(target, copy.wal_path));
+    ASSIGN_OR_RETURN(wal.files, OpenBeside(target, copy.wal_path));
+    wal.path.clear();
   }
-  return std::make_unique<MemberView>(std::move(member), std::move(wal));
+  return backup::ViewAsDataDirectory(std::move(member), std::move(wal));
 }
 
 Steps PutBackSteps(const Target& target, const SetAside& copy) {
@@ -148,35 +118,6 @@ Steps PutBackSteps(const Target& target, const SetAside& copy) {
   }
   steps.push_back({.command = MoveCommand(copy.path, member)});
   return steps;
-}
-
-std::string NewStagingDirectory(const Target& target) { return UnusedPath(StagingPrefix(target)); }
-
-Step MoveIntoPlaceStep(const Target& target, SetAside copy) {
-  const std::string data = RealPathOf(target);
-  const std::string member = data + "/member";
-  std::vector<std::string> commands;
-  if (copy.origin == Origin::kByHand && !copy.path.starts_with(StagingPrefix(target))) {
-    const std::string staging = NewStagingDirectory(target);
-    commands.push_back(fmt::format("mkdir -m 700 {0} && cp -RLp {1} {0}/member", ShellWord(staging),
-                                   ShellWord(copy.path)));
-    copy.path = staging + "/member";
-  }
-  if (!copy.wal_path.empty() || target.places.log != nullptr || IsMountPoint(member)) {
-    commands.push_back(PutBackInPlace(target, copy));
-  } else {
-    // etcd may still create member/ until it is stopped. The second mkdir fails in a second run.
-    const std::string replaced = UnusedPath(member + ".replaced");
-    commands.push_back(fmt::format("mkdir -p -m 700 {} {} && mkdir {} && {} && {}", ShellWord(data),
-                                   ShellWord(member), ShellWord(replaced),
-                                   MoveCommand(member, replaced), MoveCommand(copy.path, member)));
-  }
-  if (const auto user = FindEtcdUser(target)) {
-    const std::string& wal = target.places.log_path;
-    commands.push_back(fmt::format("chown -R {}:{} {}{}", user->uid, user->gid, ShellWord(data),
-                                   wal.empty() ? "" : " " + ShellWord(wal)));
-  }
-  return {.command = fmt::to_string(fmt::join(commands, " && "))};
 }
 
 Steps UseOnThisNodeStep(const Target& target, const raftlog::Member& member) {
@@ -206,8 +147,8 @@ Steps UseOnThisNodeStep(const Target& target, const raftlog::Member& member) {
       found = entry.path();
   }
   if (found.empty()) return {};
-  return {{.sentence = fmt::format("this node's etcd reads {}, and not this directory; get the "
-                                   "steps that move the data there",
+  return {{.sentence = fmt::format("this node's etcd reads {}, and not this directory; plan the "
+                                   "restore of this data there",
                                    Printable(found, 200)),
            .command = RescueCommand("plan", ShellWord(found), {{"--from", RealPathOf(target)}}),
            .action = Action::kPlan}};

@@ -33,15 +33,8 @@ Result<std::unique_ptr<FileView>> OpenSetAside(const Target& target, const SetAs
 // current files. etcd must be stopped before them.
 Steps PutBackSteps(const Target& target, const SetAside& copy);
 
-// Returns an unused path on the data's file system, at which a copy can be unpacked.
-std::string NewStagingDirectory(const Target& target);
-
-// As PutBackSteps, for a copy anywhere on this machine that the operator has named. It is one
-// command, which stops at its first error. A copy that the operator has made is left as it is.
-Step MoveIntoPlaceStep(const Target& target, SetAside copy);
-
 // For a target that no known etcd reads, while this node's etcd would serve `member` from another
-// directory: returns the command that leads to MoveIntoPlaceStep. Otherwise it is empty.
+// directory: returns the command that plans its restore there. Otherwise it is empty.
 Steps UseOnThisNodeStep(const Target& target, const raftlog::Member& member);
 
 }  // namespace rescue::datadir

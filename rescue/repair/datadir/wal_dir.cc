@@ -210,11 +210,7 @@ Result<LogPlace> LinkedOnVolume(const RealFileSystem& volume, const RealFileSyst
 
 }  // namespace
 
-std::string PathBelowRoot(const std::string& path) {
-  std::string below = fs::path("/" + path).lexically_normal().relative_path().string();
-  if (below.ends_with('/')) below.pop_back();
-  return below == "." ? std::string() : below;
-}
+std::string PathBelowRoot(const std::string& path) { return CleanPath("/" + path); }
 
 Result<LogPlace> FindLogOnMachine(const RealFileSystem& directory, const std::string& path,
                                   const node::Layout& layout, const std::string& named) {

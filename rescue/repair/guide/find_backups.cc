@@ -10,18 +10,20 @@ namespace {
 // Reading the start of every file on a node's disk would take minutes.
 constexpr const char* kBackupDirectories[] = {"backup",
                                               "backups",
+                                              "etc/kubernetes/tmp",
                                               "var/backups",
                                               "var/lib/etcd-backup",
                                               "var/lib/rancher/k3s/server/db/snapshots",
                                               "var/lib/rancher/rke2/server/db/snapshots",
                                               "opt/rke/etcd-snapshots"};
 
-// A compressed backup has to be read to its end, so only the newest one of a directory is.
+// A packed backup or a copy has to be read to its end, so only the newest one of a directory is.
 void ReadMembers(const FileView& files, std::span<FoundBackup> of_one_directory) {
   constexpr std::size_t kMostToRead = 100;
   std::ranges::stable_sort(of_one_directory, std::greater(), &FoundBackup::made);
   for (std::size_t i = 0; i < std::min(of_one_directory.size(), kMostToRead); ++i) {
     FoundBackup& found = of_one_directory[i];
+    if (i > 0 && found.is_slow_to_open) continue;
     const auto source = backup::OpenSource(files, found.path.substr(1), found.path, {});
     if (source && (i == 0 || source->base_revision)) {
       found.members = session::MembersOfBackup(*source);
@@ -29,8 +31,9 @@ void ReadMembers(const FileView& files, std::span<FoundBackup> of_one_directory)
   }
 }
 
-void AddBackups(const FileView& files, const std::string& root, const std::string& disk,
+void AddBackups(const FileView& stored, const std::string& root, const std::string& disk,
                 std::vector<FoundBackup>& found) {
+  const backup::BackupFiles files(stored, session::NewUnpackCache(/*is_on_volume=*/true));
   const auto catalogue = backup::ListStore(files, root);
   if (!catalogue) return;
   for (const backup::Store& store : catalogue->stores) {
@@ -43,6 +46,7 @@ void AddBackups(const FileView& files, const std::string& root, const std::strin
       if (object.is_loose && !has_deltas) {
         found.push_back(
             {disk, "/" + object.path, object.name.created, object.size, object.by_file});
+        found.back().is_slow_to_open = object.is_slow_to_open();
         continue;
       }
       if (object.name.created > directory.made) directory.by_file = object.by_file;

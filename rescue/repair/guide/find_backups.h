@@ -16,6 +16,7 @@ struct FoundBackup {
   bool by_file = false;              // `made` is only the time at which the file was modified.
   bool is_directory = false;         // of full and delta snapshots
   session::MemberList members = {};  // empty if they are not known
+  bool is_slow_to_open = false;
 
   // The value of --from for a restore onto this disk.
   std::string From(const std::string& target) const {

@@ -70,8 +70,9 @@ class SourceChooser {
     }
     const bool is_lossless = outcome.plan->facts.loss.none();
     // The member's WAL has turned out not to continue that database, so there is no such way.
-    if (source.kind() == session::Source::Kind::kBase && outcome.plan->wal.carried_entries == 0 &&
-        !is_lossless)
+    if (source.kind() == session::Source::Kind::kBase && !is_lossless &&
+        (outcome.plan->wal.carried_entries == 0 ||
+         outcome.plan->facts.kept.source != etcd::Kept::Source::kBackupAndWal))
       return false;
     if (source.merges() && outcome.summary) {
       own_.data.keys = outcome.summary->keys;
@@ -175,9 +176,12 @@ class SourceChooser {
   Result<std::vector<etcd::WayOut>> FindWaysOnDisk(const datadir::Target& target,
                                                    session::OtherSources sources) {
     std::map<std::string, Result<session::OpenBackups>> disks;
+    std::optional<backup::BackupFiles> own;
+    if (target.volume != nullptr)
+      own.emplace(*target.volume, session::NewUnpackCache(/*is_on_volume=*/true));
     const auto open = [&](const FoundBackup& found,
                           const std::string& from) -> Result<backup::Source> {
-      const FileView* files = target.volume;
+      const FileView* files = own ? &*own : nullptr;
       if (found.disk != own_.place.disk) {
         session::BackupOptions options;
         options.from = found.disk;

@@ -2,6 +2,7 @@
 
 #include <ctime>
 
+#include "rescue/etcd/backup/backup_files.h"
 #include "rescue/etcd/backup/backups_json.h"
 #include "rescue/repair/report/lines.h"
 
@@ -11,9 +12,7 @@ namespace {
 using nlohmann::json;
 
 std::string Facts(const backup::SurveyedObject& found) {
-  if (found.problem &&
-      (found.problem->code == "backup-unfinished" || found.problem->code == "packed"))
-    return "not read";
+  if (found.problem && backup::IsUnread(*found.problem)) return "not read";
   if (found.problem) return IsReadError(*found.problem) ? "UNREADABLE" : "CORRUPT";
   if (!found.read) return "not read";
   if (found.snapshot) {
@@ -32,7 +31,8 @@ void ObjectLines(const backup::StoreSurvey& survey, TextLines& lines) {
     const auto& name = found.object.name;
     const std::string size = FormatSize(found.object.size);
     if (name.last == 0) {
-      Row(lines, "file", "{}: {}, {}, {}", Printable(found.object.path, 200), Facts(found), size,
+      Row(lines, found.object.is_copy ? "directory" : "file", "{}: {}, {}, {}",
+          found.object.path.empty() ? "." : Printable(found.object.path, 200), Facts(found), size,
           backup::DescribeTime(name.created, found.object.by_file));
     } else {
       if (!std::exchange(has_heading, true))
@@ -51,7 +51,8 @@ void ChainLines(const backup::StoreSurvey& survey, TextLines& lines) {
   if (!survey.chain) return;
   const auto& chain = *survey.chain;
   if (chain.deltas.empty()) {
-    Row(lines, "latest", "{}", LastName(chain.full.path));
+    Row(lines, "latest", "{}",
+        chain.full.is_copy ? JoinPath(".", chain.full.path) : LastName(chain.full.path));
   } else {
     Row(lines, "latest chain", "{} and {}", LastName(chain.full.path),
         Plural(chain.deltas.size(), "# delta snapshot", "# delta snapshots"));

@@ -123,7 +123,7 @@ constexpr ImageHint kImageHints[] = {
     {"revision-unreachable revision-in-full revision-in-snapshot no-full several-stores "
      "store-too-large no-backup-disk bad-store",
      kKeep, "choose another backup, or another revision"},
-    {"no-backup not-found bad-path not-a-file exists inside-member several-clusters data-directory "
+    {"no-backup not-found bad-path not-a-file exists inside-member several-clusters "
      "backup-unfinished backup-untrusted",
      kReplace,
      "check the path, and enter another one. A backup is a snapshot file or a directory of backups "

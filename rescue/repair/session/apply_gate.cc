@@ -60,22 +60,6 @@ Error ApplyGate::Explain(const Request& request, const datadir::Target& target, 
   return is_the_reason ? std::move(allowed).error() : std::move(failure);
 }
 
-Error ApplyGate::GuardMove(Error failure) const {
-  Steps& steps = failure.steps;
-  const bool moves = failure.code == "data-directory" && !steps.empty() &&
-                     steps.back().action == Action::kDiagnose;
-  if (!moves || !observed_) return failure;
-  if (apply_refusal_) {
-    steps.clear();
-    failure.hint = "stop etcd on every member, and then run this command again";
-    return failure;
-  }
-  const causes::Commands& commands = observed_->observations.commands;
-  for (const Steps* const first : {&commands.confirm_stop, &commands.stop, &commands.save_first})
-    steps.insert(steps.begin(), first->begin(), first->end());
-  return failure;
-}
-
 void ApplyGate::AddMembersOfBackup(const std::vector<raftlog::Member>& members) {
   const bool knows_members = observed_ && !observed_->observations.others.empty();
   if (!knows_members && !members.empty()) {

@@ -15,8 +15,6 @@ class ApplyGate {
   // Returns the refusal instead of `failure` if the cluster is the reason not to go on. The usual
   // advice for missing data, a restore, is wrong while other members are running.
   Error Explain(const Request& request, const datadir::Target& target, Error failure);
-  // If the steps of a failed plan move a copy into place, puts those that stop etcd before them.
-  Error GuardMove(Error failure) const;
   // The next Check observes again.
   void Forget() {
     observed_.reset();

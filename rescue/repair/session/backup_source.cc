@@ -3,15 +3,11 @@
 #include <filesystem>
 
 #include "rescue/common/base/activity.h"
-#include "rescue/common/base/step_list.h"
-#include "rescue/etcd/backup/archive.h"
 #include "rescue/etcd/backup/keyspace_writer.h"
-#include "rescue/etcd/backup/member_base.h"
+#include "rescue/etcd/backup/restore_builder.h"
 #include "rescue/etcd/backup/sound_source.h"
-#include "rescue/etcd/compare/loss_text.h"
-#include "rescue/etcd/compare/read_keys.h"
 #include "rescue/etcd/plan/compaction.h"
-#include "rescue/repair/datadir/set_aside.h"
+#include "rescue/repair/datadir/rejoin_marker.h"
 #include "rescue/repair/report/answer.h"
 
 namespace rescue::session {
@@ -80,14 +76,14 @@ etcd::Supplement SupplementOf(const backup::Source& source) {
   const auto open = [&source]() -> Result<std::unique_ptr<ReadableFile>> {
     ASSIGN_OR_RETURN(auto file, backup::OpenPlainBase(source));
     ASSIGN_OR_RETURN(const auto judged,
-                     backup::JudgeSnapshot(*file, {.progress = TrackBackupReading()}));
+                     source.base.Judge(*file, {.progress = TrackBackupReading()}));
     RETURN_IF_ERROR(backup::AcceptBase(source, judged));
     return source.deltas.empty() ? std::move(file) : OpenWithDeltas(source);
   };
   const std::string& path = source.base_path;
   const std::int64_t made = source.deltas.empty() ? backup::TimeIn(path) : source.moment.at;
   std::string name = made > 0 ? FormatTime(made, "the backup of %-d %B") : "the backup " + path;
-  if (path == "db" || path.ends_with("snap/db")) name = source.label;
+  if (source.base.copy || path == "db" || path.ends_with("snap/db")) name = source.label;
   return {source.label + "/" + path, Printable(name, 200), open};
 }
 
@@ -95,12 +91,13 @@ Result<etcd::Findings> InspectWithSource(const Request& request, const datadir::
                                          etcd::InspectOptions options) {
   const BackupOptions& named = request.change.source.backup();
   ASSIGN_OR_RETURN(const BackupLocation from, LocateBackup(request, target));
-  const bool is_member = request.change.source.member() != nullptr || from.IsMemberDirectory();
   std::string path = from.path;
-  if (is_member) {
-    ASSIGN_OR_RETURN(const bool is_below, Exists(*from.files, JoinPath(path, "member")));
-    path = JoinPath(path, is_below ? etcd::kBackendPath : "snap/db");
-  }
+  const bool is_member =
+      std::ranges::any_of(std::array{"member/snap/db", "snap/db"}, [&](auto database) {
+        if (from.local == nullptr || !from.local->Stat(JoinPath(from.path, database))) return false;
+        path = JoinPath(from.path, database);
+        return true;
+      });
   // The member's own file would confirm each of its values.
   if (from.local != nullptr)
     RETURN_IF_ERROR(datadir::RefuseInside(target.places, *from.local, path, named.from));
@@ -115,130 +112,39 @@ Result<etcd::Findings> InspectWithSource(const Request& request, const datadir::
   return InspectWithBackup(*target.data, std::move(options), source);
 }
 
-// Shell commands can reach both the backup and the data directory.
-bool AreOnThisMachine(const datadir::Target& target, const BackupOptions& options) {
-  return target.volume == nullptr &&
-         std::holds_alternative<PathHere>(ParseBackupPlace(options.from));
-}
-
-// `named` is a data directory or its member/.
-datadir::SetAside LocateCopy(const datadir::Target& target, const std::string& named) {
-  std::error_code error;
-  std::filesystem::path path = std::filesystem::canonical(named, error);
-  if (std::filesystem::exists(path / etcd::kBackendPath, error)) path /= "member";
-  for (datadir::SetAside& copy : datadir::ListCopies(target)) {
-    if (std::filesystem::equivalent(copy.path, path, error)) return std::move(copy);
-  }
-  return {.path = path};
-}
-
-// The command that moves a copy into place asks for no consent, so its sentence states the loss.
-std::string DescribeMove(const datadir::Target& target, const datadir::SetAside& copy,
-                         const etcd::Findings* old) {
-  std::string move = "move the copy into place";
-  if (!target.data->Stat("member")) return move;
-  const auto describe = [](const FileView& data, const etcd::Findings& findings) {
-    etcd::Copy described = etcd::DescribeCopy(data, findings, "");
-    described.keys = etcd::ReadKeys(data, findings);
-    return described;
-  };
-  const auto data = datadir::OpenSetAside(target, copy);
-  const auto findings =
-      data ? etcd::Inspect(**data, {.check_backend = false, .progress = {}}) : Fail(data.error());
-  std::string aside = move + ", and set the current data aside";
-  if (old == nullptr || !findings) return aside + ", which may be newer";
-  const etcd::Parting parting =
-      etcd::FindParting(describe(*target.data, *old), describe(**data, *findings));
-  if (etcd::JudgeLoss(parting).certainty == etcd::Certainty::kNone) return aside;
-  return fmt::format("{}, which loses {}", aside, etcd::DescribeLoss(parting.first, "the copy"));
-}
-
-Steps StepsForCopy(const datadir::Target& target, const std::string& named,
-                   const etcd::Findings* old) {
-  const datadir::SetAside copy = LocateCopy(target, named);
-  Step plan = {.command = RescueCommand("plan", target.argument, target.options),
-               .action = Action::kPlan};
-  std::error_code error;
-  if (std::filesystem::equivalent(copy.path, JoinPath(target.name, "member"), error)) return {plan};
-  if (copy.wal_path.empty() && !std::filesystem::is_directory(copy.path + "/wal", error)) {
-    plan.sentence = "the copy has no WAL, so restore its database";
-    plan.command.options.push_back({"--from", copy.path + "/snap/db"});
-    return {plan};
-  }
-  Step move = datadir::MoveIntoPlaceStep(target, copy);
-  move.sentence = DescribeMove(target, copy, old);
-  return {move,
-          {.sentence = "if that has succeeded, find out how to start etcd on it",
-           .command = RescueCommand("diagnose", target.argument, target.options),
-           .action = Action::kDiagnose}};
-}
-
 }  // namespace
 
-Result<backup::Source> OpenForRestore(const datadir::Target& target, const BackupLocation& from,
-                                      const BackupOptions& options, const etcd::Findings* old) {
-  backup::SourceOptions content = options.content;
-  if (AreOnThisMachine(target, options))
-    content.unpacking.directory = datadir::NewStagingDirectory(target);
-  ASSIGN_OR_RETURN(auto source, backup::OpenSource(*from.files, from.path, options.from, content));
-  // The search of a directory may have found the database of a member whose WAL is beside it.
-  const std::string snap = ParentPath(source.base_path);
-  if (source.store && LastName(snap) == "snap" && !backup::NeedsBase(old) &&
-      from.files->Stat(JoinPath(ParentPath(snap), "wal"))) {
-    return backup::IsDataDirectory(backup::NameBelow(source.label, source.root, ParentPath(snap)));
-  }
-  return source;
-}
-
-Error WithStepsForCopy(const datadir::Target& target, const BackupLocation& from,
-                       const BackupOptions& options, const etcd::Findings* old, Error error) {
-  for (Step& step : error.steps) {
-    if (step.action != Action::kPlan) continue;
-    step.command.target = target.argument;
-    std::ranges::copy(target.options, std::back_inserter(step.command.options));
-  }
-  if (error.code != "data-directory") return error;
-  if (!AreOnThisMachine(target, options)) {
-    error.steps.clear();
-    error.hint = Offer(
-        "make the copy and etcd's data directory available as paths on one machine, and run plan "
-        "there[; or give <--from> only the copy's snap/db, without the writes in its WAL]");
-    return error;
-  }
-  if (from.IsMemberDirectory()) error.steps = StepsForCopy(target, options.from, old);
-  error.hint = error.steps.back().action == Action::kPlan
-                   ? InOneLine({error.steps.front()})
-                   : Prose("move it into place, which also keeps the writes in its WAL");
-  return error;
-}
-
-bool BackupLocation::IsMemberDirectory() const {
-  const auto status = files->Stat(path);
-  if (!status || status->type != FileType::kDirectory) return false;
-  const Status refused = backup::RefuseDataDirectory(*files, path, path);
-  return !refused && refused.error().code == "data-directory";
-}
-
-Result<BackupLocation> LocateBackup(const Request& request, const datadir::Target& target) {
+Result<BackupLocation> LocateBackup(const Request& request, const datadir::Target& target,
+                                    std::shared_ptr<backup::UnpackCache> cache) {
   const BackupOptions& options = request.change.source.backup();
+  const auto beside = [&](const FileView& files, const RealFileSystem* local, std::string path) {
+    BackupLocation location{nullptr, local, std::move(path), local == target.volume, cache};
+    if (!cache) location.cache = NewUnpackCache(/*is_on_volume=*/true);
+    location.cache->wanted = location.path;
+    location.beside = std::make_unique<backup::BackupFiles>(files, location.cache);
+    if (location.is_on_volume)
+      location.beside->Hide(JoinPath(target.node->layout.data_directory, "member"));
+    location.files = location.beside.get();
+    return location;
+  };
   if (const datadir::Target* const member = request.change.source.member()) {
-    return BackupLocation{member->data.get(), member->places.directory, ""};
+    return beside(*member->data, member->places.directory, "member");
   }
   const BackupPlace place = ParseBackupPlace(options.from);
   const auto* const named = std::get_if<PathHere>(&place);
   if (target.volume != nullptr && named != nullptr) {
-    std::string path =
-        std::filesystem::path(named->path).lexically_normal().relative_path().string();
-    if (path == ".") path.clear();
     // If the disk is attached to another machine, the path may be one of that machine.
     std::error_code error;
-    ASSIGN_OR_RETURN(const bool found, Exists(*target.volume, path));
-    if (found || !std::filesystem::exists(named->path, error)) {
-      return BackupLocation{target.volume, target.volume, std::move(path), /*is_on_volume=*/true};
-    }
+    BackupLocation location = beside(*target.volume, target.volume, CleanPath(named->path));
+    ASSIGN_OR_RETURN(const bool found, Exists(*location.files, location.path));
+    if (found || !std::filesystem::exists(named->path, error)) return location;
   }
-  ASSIGN_OR_RETURN(auto open, OpenBackups::Open(options, request.live));
-  BackupLocation location{&open.files(), open.local(), open.path()};
+  if (!cache) cache = NewUnpackCache();
+  if (request.command == Command::kApply && target.volume == nullptr)
+    cache->place.data_directory = datadir::RealPathOf(target);
+  ASSIGN_OR_RETURN(auto open, OpenBackups::Open(options, request.live, cache));
+  open.HideMember(target);
+  BackupLocation location{&open.files(), open.local(), open.path(), false, std::move(cache)};
   location.elsewhere = std::make_unique<OpenBackups>(std::move(open));
   return location;
 }

@@ -7,25 +7,18 @@ namespace rescue::session {
 
 struct BackupLocation {
   const FileView* files = nullptr;
-  const RealFileSystem* local = nullptr;  // `files`, if that is a file system of this machine
+  const RealFileSystem* local = nullptr;  // the stored files, if they are on this machine
   std::string path;
   bool is_on_volume = false;
-  std::unique_ptr<OpenBackups> elsewhere = {};  // if it is not on the survivor's own disk
-
-  // Returns true for a data directory or its member/, and false for a directory of backups.
-  bool IsMemberDirectory() const;
+  std::shared_ptr<backup::UnpackCache> cache = {};
+  // One of these has `files`: the first if the backup is not on a disk that the caller has open.
+  std::unique_ptr<OpenBackups> elsewhere = {};
+  std::unique_ptr<backup::BackupFiles> beside = {};
 };
 
-Result<BackupLocation> LocateBackup(const Request& request, const datadir::Target& target);
-
-// As backup::OpenSource, for a restore. If the backup is a data directory, or an archive of one, the
-// steps of the error "data-directory" lead to that data. `old` is the member; it may be null.
-Result<backup::Source> OpenForRestore(const datadir::Target& target, const BackupLocation& from,
-                                      const BackupOptions& options, const etcd::Findings* old);
-
-// Completes the steps of an error from opening that backup. They do not stop etcd.
-Error WithStepsForCopy(const datadir::Target& target, const BackupLocation& from,
-                       const BackupOptions& options, const etcd::Findings* old, Error error);
+// `cache` is that of an earlier call in the same run, or null.
+Result<BackupLocation> LocateBackup(const Request& request, const datadir::Target& target,
+                                    std::shared_ptr<backup::UnpackCache> cache = {});
 
 // As etcd::Inspect, with the backup and its deltas as the supplement. If that may have copied the
 // member's damage, it goes back through the store's snapshots, and uses the one that supplies most.

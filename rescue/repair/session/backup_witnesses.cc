@@ -81,7 +81,7 @@ std::vector<std::string> FindDoubtfulBackups(const FileView& data, const etcd::F
   const std::uint64_t revision = member.backend ? member.backend->revision() : 0;
   std::uint64_t unpacked = 0;
   const auto may_read = [&](const backup::Source& source) {
-    if (source.base.compression == backup::Compression::kNone) return true;
+    if (!source.base.is_stream) return true;
     return std::exchange(unpacked, unpacked + source.base_size) <= kMaxUnpackedBytes;
   };
   std::vector<Candidate> candidates = ListCandidates(member, backups);

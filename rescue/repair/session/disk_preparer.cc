@@ -13,10 +13,7 @@ constexpr std::string_view kCorruptSector = "corrupt-sector";
 std::vector<std::string> PathsInUse(const Request& request) {
   std::vector<std::string> paths;
   for (const std::string& path : {request.change.source.name(), request.log_directory}) {
-    if (path.empty()) continue;
-    std::string normal = std::filesystem::path(path).lexically_normal().relative_path().string();
-    if (normal.ends_with('/')) normal.pop_back();
-    paths.push_back(std::move(normal));
+    if (!path.empty()) paths.push_back(CleanPath(path));
   }
   return paths;
 }

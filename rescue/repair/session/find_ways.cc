@@ -280,7 +280,7 @@ void CorrectListing(const backup::Source& sound, BackupListing& listing) {
   std::ranges::copy(sound.avoided, std::back_inserter(listing.notes));
   if (!sound.damage.evidence.empty()) listing.notes.push_back(damage.message);
   if (sound.damage.is_fatal && !listing.obstacle) listing.obstacle = damage;
-  if (!listing.survey) return;
+  if (!listing.survey || !sound.store) return;
   for (backup::SurveyedObject& it : listing.survey->objects) {
     const bool is_used = it.object.path == sound.base_path;
     const bool is_damaged = is_used ? !sound.damage.evidence.empty()

@@ -4,6 +4,8 @@
 // out. So the rehearsal is another one. `plan` reads and proves the whole backup, and so does an
 // `apply` that asks first. Every `apply` proves it while it is copied, beside the old member; what
 // was built is inspected and booted in the simulator before anything of the old member moves.
+#include <sys/stat.h>
+
 #include <filesystem>
 
 #include "rescue/advice/causes/names.h"
@@ -11,10 +13,8 @@
 #include "rescue/common/base/command.h"
 #include "rescue/common/base/rescue_image.h"
 #include "rescue/common/edit/overlay.h"
-#include "rescue/etcd/backup/archive.h"
 #include "rescue/etcd/backup/backup_keys.h"
 #include "rescue/etcd/backup/encryption_finder.h"
-#include "rescue/etcd/backup/member_base.h"
 #include "rescue/etcd/backup/restore_builder.h"
 #include "rescue/etcd/backup/sound_source.h"
 #include "rescue/repair/datadir/node_etcd.h"
@@ -110,7 +110,7 @@ class FromElsewhere final : public Change {
                       const etcd::Findings* old);
   Status NameFromBackup(const datadir::Target& target, Error nameless,
                         etcd::PlanOptions& member) const;
-  Status CheckRoom(Place& place) const;
+  Status CheckRoom(Place& place);
   std::string PlanText() const;
   // What is said of a survivor, too; and of which kind of node it is.
   void TakeRestored(const datadir::Target& target, const etcd::Findings& restored,
@@ -118,7 +118,6 @@ class FromElsewhere final : public Change {
 
   BackupLocation from_;
   std::string unreadable_;  // why the member that is replaced could not be read
-  std::optional<backup::MemberBase> member_base_;  // if the source is another member's database
   backup::Source source_;
   std::string sound_snapshot_;
   backup::RestorePlan restore_;
@@ -162,23 +161,22 @@ Result<std::string> FromElsewhere::Inspect(const Context& context, const Place& 
 Status FromElsewhere::OpenSource(const Request& request, const datadir::Target& target,
                                  const etcd::Findings* old) {
   const BackupOptions& options = request.change.source.backup();
-  from_ = {};  // A disk is closed before it is opened again.
-  ASSIGN_OR_RETURN(from_, LocateBackup(request, target));
-  member_base_.reset();
-  if (request.change.source.kind() == Source::Kind::kBase ||
-      (backup::NeedsBase(old) && from_.IsMemberDirectory())) {
-    const std::string database = JoinPath(from_.path, etcd::kBackendPath);
-    if (from_.local != nullptr && from_.files->Stat(database)) {
-      RETURN_IF_ERROR(datadir::RefuseInside(target.places, *from_.local, database, options.from));
-    }
-    ASSIGN_OR_RETURN(member_base_,
-                     backup::OpenMemberBase(*from_.files, from_.path, options.from, old));
-    from_.path = member_base_->database;
-  }
-  if (from_.local != nullptr) {
-    RETURN_IF_ERROR(datadir::RefuseInside(target.places, *from_.local, from_.path, options.from));
-  }
-  ASSIGN_OR_RETURN(source_, OpenForRestore(target, from_, options, old));
+  const auto cache = std::exchange(from_, {}).cache;  // A disk is closed before it is opened again.
+  ASSIGN_OR_RETURN(from_, LocateBackup(request, target, cache));
+  // The data directory may have snapshots beside its own member, which is hidden.
+  const auto refuse_inside = [&](const std::string& path) {
+    if (from_.local == nullptr || !from_.local->Stat(path)) return Status();
+    return datadir::RefuseInside(target.places, *from_.local, path, options.from);
+  };
+  RETURN_IF_ERROR(refuse_inside(from_.path));
+  backup::SourceOptions content = options.content;
+  content.keys_read_first = target.places.host.kind->keys_read_first;
+  auto opened = backup::OpenSource(*from_.files, from_.path, options.from, content);
+  if (opened ? opened->base.copy != nullptr : opened.error().code == "no-backup")
+    RETURN_IF_ERROR(refuse_inside(JoinPath(from_.path, "member")));
+  ASSIGN_OR_RETURN(source_, std::move(opened));
+  // In a store, another snapshot may take the place of one that cannot be unpacked.
+  if (!source_.store) RETURN_IF_ERROR(backup::OpenPlainBase(source_));
   // A second plan does not inspect a snapshot again that was sound.
   if (old != nullptr && source_.base_path != sound_snapshot_) {
     ASSIGN_OR_RETURN(source_, backup::FindSoundSource(*target.data, *old, source_));
@@ -230,11 +228,21 @@ Status FromElsewhere::NameFromBackup(const datadir::Target& target, Error namele
 }
 
 // The new member is built beside the old one, which goes only when the new one is proven.
-Status FromElsewhere::CheckRoom(Place& place) const {
+Status FromElsewhere::CheckRoom(Place& place) {
   const datadir::Target& target = place.target();
   const std::uint64_t needed = restore_.bytes + kSmallestPage * 16;
   RETURN_IF_ERROR(place.MakeRoom({needed, {.last_segment = false, .spare_segment = false}}));
-  ASSIGN_OR_RETURN(const std::uint64_t free, target.data->FreeSpaceAt("member"));
+  from_.cache->KeepOnly(source_.base.path);
+  // A database that was unpacked on this file system becomes the member's.
+  struct stat file{};
+  struct stat directory{};
+  if (const auto unpacked = backup::OpenIfLinkable(source_, restore_);
+      unpacked && ::fstat(unpacked->descriptor(), &file) == 0 &&
+      ::stat(target.name.c_str(), &directory) == 0 && file.st_dev == directory.st_dev) {
+    restore_.bytes_in_place = unpacked->size();
+  }
+  ASSIGN_OR_RETURN(std::uint64_t free, target.data->FreeSpaceAt("member"));
+  free += restore_.bytes_in_place;
   if (needed <= free) return {};
   const etcd::PlanOptions& member = restore_.options;
   return Fail(
@@ -268,11 +276,7 @@ Result<std::string> FromElsewhere::Plan(const Context& context, Place& place, Pl
   RETURN_IF_ERROR(datadir::RefuseUnfinished(target, &finish));
   const auto& findings = result.findings;
   const etcd::Findings* const old = findings.get();
-  if (Status opened = OpenSource(context.request, target, old); !opened) {
-    const Source& source = context.request.change.source;
-    if (source.kind() == Source::Kind::kBase) return Fail(std::move(opened).error());
-    return Fail(WithStepsForCopy(target, from_, source.backup(), old, std::move(opened).error()));
-  }
+  RETURN_IF_ERROR(OpenSource(context.request, target, old));
   if (target.places.log != nullptr) {
     // Two directories cannot change places in one step.
     const std::string inside = ShellWord(fmt::format(
@@ -296,7 +300,6 @@ Result<std::string> FromElsewhere::Plan(const Context& context, Place& place, Pl
     member.bump_basis = *bump_basis_;
     ASSIGN_OR_RETURN(restore_, backup::PlanRestoreFrom(*finished, old, source_, member,
                                                        datadir::EtcdForRestore(target)));
-    if (member_base_) backup::ExplainMemberBase(*member_base_, restore_);
     restore_.plan.edits.insert(restore_.plan.edits.begin(), first.begin(), first.end());
     if (restore_.plan.database.compaction)
       member.live_records = restore_.plan.database.compaction->live;
@@ -417,8 +420,9 @@ Result<std::string> FromElsewhere::Rehearse(const Context& context, const Place&
     const std::size_t count = backup::Fulls(*used.store).size();
     const bool is_newest =
         count > 1 && used.skipped.empty() && used.avoided.empty() && !used.options.to_revision;
-    result.chosen_snapshot =
-        Printable(used.base_path, 200) + (is_newest ? fmt::format(" (latest of {})", count) : "");
+    result.chosen_snapshot = (used.base.copy ? "data directory " : "") +
+                             Printable(used.base_path, 200) +
+                             (is_newest ? fmt::format(" (latest of {})", count) : "");
   }
   // apply prints this with its result, right before the steps.
   if (!verified.base.encryption.empty() && context.request.command != Command::kApply)
@@ -431,6 +435,13 @@ Result<std::string> FromElsewhere::Rehearse(const Context& context, const Place&
     if (plan.database.compaction) plan.database.compaction->revision = plan.database.revision_after;
   }
   TakeRestored(target, verified.restored, verified.node, result);
+  if (const auto& copy = source_.base.copy) {
+    return fmt::format(
+        "the copy {}: {} in its WAL, revision {}",
+        copy->is_repaired() ? "is corrupt, and was repaired in memory" : "is intact",
+        Plural(restore_.plan.wal.carried_entries, "# newer entry", "# newer entries"),
+        verified.revision);
+  }
   return fmt::format(
       "the backup is intact: {}, {}, revision {}",
       verified.base.verdict == backup::Verdict::kTrailerMatches ? "checksum verified"

@@ -1,5 +1,5 @@
-// An older member's intact database as the base for the WAL of a newer member, whose own database
-// is corrupt.
+// Another data directory as the source of a restore: with its own WAL, or as the base for the WAL of
+// a newer member whose own database is corrupt.
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/generators/catch_generators.hpp>
 #include <catch2/generators/catch_generators_range.hpp>
@@ -122,7 +122,7 @@ TEST_CASE("AMemberThatTheCallerHasOpenIsTheBase") {
   CHECK(copies.outcome.built->carried_entries == copies.newest() - copies.applied());
 }
 
-TEST_CASE("AfterAGapTheLossCountsTheEntriesSinceTheBase") {
+TEST_CASE("AfterAGapTheLossCountsTheEntriesBeyondTheWalOfTheCopy") {
   TwoCopies copies;
   copies.WriteWal(copies.newest() - 9, copies.newest());
   const bool has_database = GENERATE(false, true);
@@ -131,9 +131,9 @@ TEST_CASE("AfterAGapTheLossCountsTheEntriesSinceTheBase") {
   if (!planned) FAIL(planned.error().message);
   const etcd::Plan& plan = *copies.outcome.plan;
   INFO(etcd::DescribeFacts(plan.facts).lost.front());
-  CHECK(plan.wal.carried_entries == 0);
+  CHECK(plan.wal.carried_entries == copies.base.LastIndex() - copies.applied());
   CHECK(plan.facts.loss.has_upper_bound());
-  CHECK(plan.facts.loss.writes == copies.newest() - copies.applied());
+  CHECK(plan.facts.loss.writes == kNewWrites);
   CHECK(etcd::DescribeFacts(plan.facts)
             .lost.front()
             .text()
@@ -173,15 +173,59 @@ TEST_CASE("WritesThatOnlyTheCorruptDatabaseHasAreALoss") {
             .starts_with("the writes of 7 or more entries"));
 }
 
-TEST_CASE("ADataDirectoryIsNoBaseForAMemberThatIsIntactOrOlder") {
+TEST_CASE("ACopyBringsItsOwnWalToAMemberThatIsIntactOrOlder") {
   TwoCopies copies;
   if (GENERATE(false, true)) {
     copies.WriteWal(copies.applied() - 5, copies.base.LastIndex() - 1);
     damage::RemoveBackend(*copies.newer.Files());
   }
-  const Status refused = copies.Do(Command::kApply);
+  const auto before = testing::TreeOf(*copies.older.Files());
+  const Status applied = copies.Do(Command::kApply);
+  if (!applied) FAIL(applied.error().message);
+  const etcd::Findings after = etcd::Inspect(*copies.newer.Files()).value();
+  REQUIRE(copies.base.tail.may_write > 0);
+  CHECK(after.tail.may_write == copies.base.tail.may_write);
+  CHECK(after.backend->revision() > copies.base.backend->revision() + 1'000'000);
+  CHECK(testing::TreeOf(*copies.older.Files()) == before);
+}
+
+TEST_CASE("ACopyOfAnySurvivorIsRestoredWithTheLossOfItsRepair", "[exhaustive]") {
+  TwoCopies copies(GENERATE_SAMPLE("3423-leader-snap", "3516-leader", "3530-learner", "3614-snap",
+                                   "371-leader-snap"));
+  const int harm = GENERATE(0, 1, 2, 3);
+  copies.request.change.options.compact = GENERATE_SAMPLE(0, 1) == 1;
+  CAPTURE(copies.older.data(), harm, copies.request.change.options.compact);
+  if (harm == 1) damage::BreakLeaf("key")(*copies.older.Files());
+  if (harm == 2) damage::RemoveBackend(*copies.older.Files());
+  if (harm == 3) std::filesystem::remove_all(copies.older.data() + "/member/wal");
+  std::filesystem::remove_all(copies.newer.data() + "/member");
+  copies.request.change.options.name = "new";
+  copies.request.change.options.peer_urls = {"http://10.0.0.9:2380"};
+
+  const etcd::Findings found = etcd::Inspect(*copies.older.Files()).value();
+  etcd::PlanOptions as_survivor = copies.request.change.options;
+  as_survivor.token = "token";
+  as_survivor.compact = false;
+  const etcd::Advice advice = etcd::Advise(*copies.older.Files(), found, as_survivor).value();
+  const Status applied = copies.Do(Command::kApply);
+  INFO((applied ? "" : applied.error().message));
+  REQUIRE(applied.has_value() == advice.recommended.has_value());
+  if (!applied) return;
+  const etcd::PlanFacts& own = *advice.alternatives[*advice.recommended].facts;
+  const etcd::PlanFacts& facts = copies.outcome.plan->facts;
+  CHECK(facts.HasCause(etcd::LossCause::Kind::kDamagedCopy) == !own.loss.none());
+  CHECK(facts.affected_keys.names == own.affected_keys.names);
+  const etcd::Findings after = etcd::Inspect(*copies.newer.Files()).value();
+  REQUIRE(after.backend->members.size() == 1);
+  CHECK(after.backend->members[0].name == "new");
+}
+
+TEST_CASE("AMemberIsNoBackupOfItself") {
+  TwoCopies copies;
+  copies.request.change.source.SetName(copies.newer.data() + GENERATE("", "/member"));
+  const Status refused = copies.Do(Command::kPlan);
   REQUIRE_FALSE(refused);
-  CHECK(refused.error().code == "data-directory");
+  CHECK(refused.error().code == "inside-member");
 }
 
 }  // namespace

@@ -21,6 +21,7 @@ class LockedBuild final : public edit::Builder {
     ASSIGN_OR_RETURN(lock_, datadir::LockBackend(files_, JoinPath(edit.path, database_), LOCK_EX));
     return {};
   }
+  std::uint64_t bytes_in_place() const override { return builder_.bytes_in_place(); }
 
  private:
   edit::Builder& builder_;

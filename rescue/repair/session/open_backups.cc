@@ -9,11 +9,13 @@
 
 #include "rescue/common/base/activity.h"
 #include "rescue/common/base/holders.h"
+#include "rescue/common/base/rescue_image.h"
 #include "rescue/common/base/watched_view.h"
-#include "rescue/etcd/backup/archive.h"
+#include "rescue/repair/datadir/rejoin_marker.h"
 #include "rescue/repair/session/live_node.h"
 #include "rescue/repair/session/open_file.h"
 #include "rescue/repair/store/remote_files.h"
+#include "rescue/unlock/disk/crypt.h"
 #include "rescue/unlock/disk/find.h"
 #include "rescue/unlock/disk/leftovers.h"
 #include "rescue/unlock/disk/mounting.h"
@@ -30,24 +32,18 @@ Error StillWritten(std::string_view path) {
 Status ListFile(const OpenBackups& backups, bool read, const BackupProgress& progress,
                 BackupListing& listing) {
   const WatchedView files(backups.files());
-  ASSIGN_OR_RETURN(const auto stored, files.Open(backups.path()));
-  listing.stored_size = stored->size();
+  ASSIGN_OR_RETURN(const FileStatus status, files.Stat(backups.path()));
+  listing.stored_size = status.size;
   const auto judge = [&]() -> Status {
-    ASSIGN_OR_RETURN(const auto packing,
-                     backup::FindSnapshot(*stored, backups.path(), backups.label(),
-                                          backup::ArchiveSearch::kFirstSnapshot));
-    listing.compression = packing.compression;
-    ASSIGN_OR_RETURN(const auto file, backup::OpenFull(files, backups.path(), backups.label()));
-    ASSIGN_OR_RETURN(listing.snapshot, backup::JudgeSnapshot(*file, {read, progress}));
-    if (!read && listing.snapshot->verdict == backup::Verdict::kNoTrailer) return {};
-    return backup::Accept(*listing.snapshot, {}, backups.label());
+    ASSIGN_OR_RETURN(const auto full, backup::FindFull(files, backups.path(), backups.label()));
+    listing.compression = full.compression;
+    RETURN_IF_ERROR(backup::SurveyFull(files, full, backups.label(), {read, progress},
+                                       /*in_store=*/false, listing.snapshot));
+    listing.newest = full.moment;
+    listing.newest.revision = listing.snapshot->revision;
+    return {};
   };
   Status judged = judge();
-  if (listing.snapshot && judged) {
-    ASSIGN_OR_RETURN(const FileStatus status, files.Stat(backups.path()));
-    listing.newest = backup::MomentOf(status, backups.label());
-    listing.newest.revision = listing.snapshot->revision;
-  }
   if (!judged) listing.obstacle = std::move(judged).error();
   if (const Status all = files.WasRead(); !all) listing.obstacle = all.error();
   if (listing.obstacle && backups.IsBeingWritten(backups.path(), listing.stored_size))
@@ -58,7 +54,6 @@ Status ListFile(const OpenBackups& backups, bool read, const BackupProgress& pro
 Status ListFolder(const OpenBackups& backups, bool read, const BackupProgress& progress,
                   BackupListing& listing) {
   const FileView& files = backups.files();
-  RETURN_IF_ERROR(backup::RefuseDataDirectory(files, backups.path(), backups.label()));
   ASSIGN_OR_RETURN(auto catalogue, backup::ListStore(files, backups.path(), backups.label()));
   listing.foreign = std::move(catalogue.foreign);
   listing.foreign_count = catalogue.foreign_count;
@@ -113,8 +108,10 @@ Result<BackupListing> ListBackups(const OpenBackups& backups, bool read,
   BackupListing listing;
   listing.from = backups.label();
   listing.notes = backups.notes();
-  RETURN_IF_ERROR(backups.is_file() ? ListFile(backups, read, tracked, listing)
-                                    : ListFolder(backups, read, tracked, listing));
+  const bool is_one =
+      backups.is_file() && !backup::IsArchivedStore(backups.files(), backups.path());
+  RETURN_IF_ERROR(is_one ? ListFile(backups, read, tracked, listing)
+                         : ListFolder(backups, read, tracked, listing));
   return listing;
 }
 
@@ -150,13 +147,6 @@ std::unexpected<Error> WebAddress(std::string_view from) {
                     "use <--from> snapshot.db]; for an object store, use s3://BUCKET/PREFIX"));
 }
 
-// "./a//b/" -> "a/b".
-std::string Clean(std::string_view path) {
-  std::string clean = fs::path(path).lexically_normal().relative_path().string();
-  while (clean.ends_with('/')) clean.pop_back();
-  return clean == "." ? "" : clean;
-}
-
 }  // namespace
 
 BackupPlace ParseBackupPlace(std::string_view from) {
@@ -170,7 +160,7 @@ BackupPlace ParseBackupPlace(std::string_view from) {
     // A serial number or a label may hold a colon, too: the path starts after ":/".
     const std::size_t colon = from.find(":/");
     const std::string_view path = colon == std::string_view::npos ? "" : from.substr(colon + 1);
-    return PathOnDisk{std::string(from.substr(0, colon)), Clean(path)};
+    return PathOnDisk{std::string(from.substr(0, colon)), CleanPath(path)};
   }
   return PathHere{std::string(from)};
 }
@@ -182,45 +172,68 @@ Status OpenBackups::OpenStore(const BackupOptions& options, const LiveNode* live
   if (live != nullptr) start = [live] { return live->StartStoreReader(); };
   ASSIGN_OR_RETURN(auto files, store::RemoteFiles::Open(access, start));
   path_ = files->only();
-  is_file_ = !path_.empty();
   notes_ = files->notes();
-  files_ = std::move(files);
+  stored_ = std::move(files);
   return {};
 }
 
-Result<OpenBackups> OpenBackups::Open(const BackupOptions& options, const LiveNode* live) {
+Status OpenBackups::OpenLocal(const BackupPlace& place) {
+  if (const auto* here = std::get_if<PathHere>(&place)) {
+    // The path may lead into an archive.
+    std::error_code error;
+    fs::path named = here->path;
+    fs::path inside;
+    while (!fs::exists(named, error) && error != std::errc::permission_denied &&
+           named.has_relative_path()) {
+      inside = named.filename() / inside;
+      named = named.parent_path();
+    }
+    if (!fs::is_regular_file(named, error)) named = here->path;
+    const fs::path real = fs::canonical(named, error);
+    if (error) return NotFound(label_, error.message());
+    const bool is_folder = fs::is_directory(real, error);
+    root_ = (is_folder ? real : real.parent_path()).string();
+    path_ = is_folder ? "" : CleanPath((real.filename() / inside).string());
+  } else {
+    const auto& there = std::get<PathOnDisk>(place);
+    path_ = there.path;
+    ASSIGN_OR_RETURN(const auto disk, disk::ExamineDisk(there.disk));
+    until_closed_ = std::make_unique<SignalsWait>();
+    ASSIGN_OR_RETURN(mount_point_,
+                     disk::MountWithoutJournalReplay(disk.path, disk.content, disk::NewName("")));
+    root_ = mount_point_;
+  }
+  ASSIGN_OR_RETURN(auto files, RealFileSystem::OpenRoot(root_));
+  local_ = files.get();
+  stored_ = std::move(files);
+  return {};
+}
+
+std::shared_ptr<backup::UnpackCache> NewUnpackCache(bool is_on_volume) {
+  auto cache = std::make_shared<backup::UnpackCache>();
+  if (is_on_volume || host::IsAppliance())
+    cache->place.memory = [] { return disk::AvailableMemory().value_or(0); };
+  return cache;
+}
+
+Result<OpenBackups> OpenBackups::Open(const BackupOptions& options, const LiveNode* live,
+                                      std::shared_ptr<backup::UnpackCache> cache) {
   const std::string& from = options.from;
   if (IsWebAddress(from)) return WebAddress(from);
   RETURN_IF_ERROR(RefusePipe(from));
   const BackupPlace place = ParseBackupPlace(from);
   OpenBackups open;
   open.label_ = from;
-  if (std::holds_alternative<InStore>(place)) {
-    RETURN_IF_ERROR(open.OpenStore(options, live));
-    return open;
-  }
-  std::string root;
-  if (const auto* here = std::get_if<PathHere>(&place)) {
-    std::error_code error;
-    const fs::path real = fs::canonical(here->path, error);
-    if (error) return NotFound(from, error.message());
-    const bool is_folder = fs::is_directory(real, error);
-    root = (is_folder ? real : real.parent_path()).string();
-    open.path_ = is_folder ? "" : real.filename().string();
-  } else {
-    const auto& there = std::get<PathOnDisk>(place);
-    open.path_ = there.path;
-    ASSIGN_OR_RETURN(const auto disk, disk::ExamineDisk(there.disk));
-    open.until_closed_ = std::make_unique<SignalsWait>();
-    ASSIGN_OR_RETURN(open.mount_point_,
-                     disk::MountWithoutJournalReplay(disk.path, disk.content, disk::NewName("")));
-    root = open.mount_point_;
-  }
-  ASSIGN_OR_RETURN(auto files, RealFileSystem::OpenRoot(root));
-  open.local_ = files.get();
-  open.files_ = std::move(files);
+  RETURN_IF_ERROR(std::holds_alternative<InStore>(place) ? open.OpenStore(options, live)
+                                                         : open.OpenLocal(place));
+  cache->wanted = open.path_;
+  open.files_ = std::make_unique<backup::BackupFiles>(*open.stored_, std::move(cache));
   const auto status = open.files_->Stat(open.path_);
-  if (!status) return NotFound(from, status.error().message);
+  if (!status) {
+    const bool is_packed =
+        backup::IsUnread(status.error()) || backup::SpeaksOfBackup(status.error());
+    return is_packed ? Fail(status.error()) : NotFound(from, status.error().message);
+  }
   if (status->type != FileType::kRegular && status->type != FileType::kDirectory) {
     return NotFound(from, "the path is not a regular file or directory");
   }
@@ -228,8 +241,15 @@ Result<OpenBackups> OpenBackups::Open(const BackupOptions& options, const LiveNo
   return open;
 }
 
+void OpenBackups::HideMember(const datadir::Target& target) {
+  if (local_ == nullptr || target.volume != nullptr) return;
+  files_->Hide((fs::path(datadir::RealPathOf(target)) / "member").lexically_relative(root_));
+}
+
 OpenBackups::OpenBackups(OpenBackups&& other) noexcept
-    : files_(std::move(other.files_)),
+    : stored_(std::move(other.stored_)),
+      files_(std::move(other.files_)),
+      root_(std::move(other.root_)),
       local_(other.local_),
       notes_(std::move(other.notes_)),
       path_(std::move(other.path_)),
@@ -245,9 +265,9 @@ bool OpenBackups::IsBeingWritten(const std::string& path, std::uint64_t size) co
   constexpr std::chrono::seconds kToWatch{1};
   if (local_ == nullptr) return false;
   const auto file = local_->OpenDescriptor(path, O_RDONLY);
-  if (!file) return IsNotFound(file.error());
+  if (!file) return IsNotFound(file.error()) && !files_->Stat(path);
   struct stat status{};
-  if (::fstat(file->get(), &status) != 0) return false;
+  if (::fstat(file->get(), &status) != 0 || S_ISDIR(status.st_mode)) return false;
   const auto modified = std::chrono::system_clock::from_time_t(status.st_mtime);
   const auto now = std::chrono::system_clock::now();
   if (now - modified > kLongestPause) return false;
@@ -262,6 +282,7 @@ bool OpenBackups::IsBeingWritten(const std::string& path, std::uint64_t size) co
 
 Status OpenBackups::Close() {
   files_ = nullptr;
+  stored_ = nullptr;
   const std::string mount_point = std::exchange(mount_point_, {});
   const Status closed = mount_point.empty() ? Status() : disk::Unmount(mount_point);
   until_closed_ = nullptr;

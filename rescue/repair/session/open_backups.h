@@ -5,6 +5,7 @@
 #include "rescue/common/base/base.h"
 #include "rescue/common/base/real_file_system.h"
 #include "rescue/common/base/signals_wait.h"
+#include "rescue/etcd/backup/backup_files.h"
 #include "rescue/repair/datadir/data_dir.h"
 #include "rescue/repair/report/backups_text.h"
 #include "rescue/repair/session/options.h"
@@ -38,19 +39,26 @@ struct InStore {
 using BackupPlace = std::variant<PathHere, PathOnDisk, InStore>;
 BackupPlace ParseBackupPlace(std::string_view from);
 
+// In the rescue image, backups are unpacked into memory. So they are if they are on a node's disk,
+// which may be encrypted.
+std::shared_ptr<backup::UnpackCache> NewUnpackCache(bool is_on_volume = false);
+
 // Open for reading while it lives. A disk is mounted read-only, its journal is not replayed, and
 // it is unmounted at the end.
 class OpenBackups {
  public:
   // Errors: kUsage "not-found", "no-backup-disk"; those of disk::ExamineDisk, of mounting and of
   // store::RemoteFiles. `live` is as in Request.
-  static Result<OpenBackups> Open(const BackupOptions& options, const LiveNode* live);
+  static Result<OpenBackups> Open(const BackupOptions& options, const LiveNode* live,
+                                  std::shared_ptr<backup::UnpackCache> cache = NewUnpackCache());
   ~OpenBackups();
   OpenBackups(OpenBackups&& other) noexcept;
   OpenBackups& operator=(OpenBackups&& other) = delete;
 
   const FileView& files() const { return *files_; }
-  // The same where it is a file system of this machine; else null.
+  // Leaves the target's own member out, if it is among the backups.
+  void HideMember(const datadir::Target& target);
+  // The stored files, if they are on a file system of this machine; else null.
   const RealFileSystem* local() const { return local_; }
   // Of the file or folder, below files().
   const std::string& path() const { return path_; }
@@ -69,8 +77,11 @@ class OpenBackups {
   OpenBackups() = default;
 
   Status OpenStore(const BackupOptions& options, const LiveNode* live);
+  Status OpenLocal(const BackupPlace& place);
 
-  std::unique_ptr<FileView> files_;
+  std::unique_ptr<FileView> stored_;
+  std::unique_ptr<backup::BackupFiles> files_;
+  std::string root_;  // of `stored_` on this machine
   const RealFileSystem* local_ = nullptr;
   std::vector<std::string> notes_;
   std::string path_;

@@ -10,7 +10,7 @@
 #include "rescue/common/base/real_file_system.h"
 #include "rescue/common/base/unique_fd.h"
 #include "rescue/common/base/watched_view.h"
-#include "rescue/etcd/backup/survey.h"
+#include "rescue/repair/session/open_backups.h"
 
 namespace rescue::session {
 
@@ -51,10 +51,11 @@ Status LookAtFile(const std::string& path,
                 fmt::format("cannot open {}: another process is writing to it", path),
                 "stop etcd first, or save a snapshot and use that instead");
   }
-  return ReadAll(*folder, [&](const FileView& files) -> Status {
-    ASSIGN_OR_RETURN(const auto file, backup::OpenFull(files, name, path));
-    return look(*file);
-  });
+  return ReadAll(backup::BackupFiles(*folder, NewUnpackCache()),
+                 [&](const FileView& files) -> Status {
+                   ASSIGN_OR_RETURN(const auto file, backup::OpenFull(files, name, path));
+                   return look(*file);
+                 });
 }
 
 }  // namespace rescue::session

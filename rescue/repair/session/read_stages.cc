@@ -80,9 +80,8 @@ Result<Planned> Plan(const Instance& instance, Inspected inspected) {
     RETURN_IF_ERROR(CheckNotCancelled(context));
     RETURN_IF_ERROR(instance.gate.Check(context.request, target, result));
     if (result.findings) RETURN_IF_ERROR(datadir::RefuseRenamedSegments(target, *result.findings));
-    Status planned = context.Do(
-        Stage::kPlan, [&] { return instance.change.Plan(context, instance.place, result); });
-    if (!planned) return Fail(instance.gate.GuardMove(std::move(planned).error()));
+    RETURN_IF_ERROR(context.Do(
+        Stage::kPlan, [&] { return instance.change.Plan(context, instance.place, result); }));
     // For a single member, the answer depends on whether the plan writes.
     RETURN_IF_ERROR(instance.gate.Check(context.request, target, result));
     AddNodeWarnings(target, result);

@@ -503,6 +503,7 @@ CASES = {
     "automation-refusals": automation.refusals,
     "automation-jobs": automation.jobs,
     "automation-emptied-disks": automation.emptied_disks,
+    "automation-archived-directory": one_restore.archived_directory,
     "automation-one-restore": one_restore.same_plan_everywhere,
     "foreign-disks-are-not-mounted": foreign_disks.never_mounted,
     "automation-by-a-script": automation.run_from_a_script,

@@ -6,8 +6,10 @@ import os
 import shutil
 import subprocess
 
-from automation import MANIFEST, PLAIN_UUID, _call_record, _file_system
-from bench import check
+from automation import MANIFEST, PLAIN_UUID, _call_record, _file_system, _uuid
+from bench import check, sha256
+from etcdlab import process, versions
+from etcdlab.client import EtcdClient
 
 FLAGS = "    - --name=cp-0\n    - --initial-advertise-peer-urls=http://127.0.0.1:2380\n"
 INTERFACES = ("prompt", "yes", "json", "job", "call", "initialize")
@@ -63,3 +65,42 @@ def same_plan_everywhere(bench):
         for field in ("strategy", "revision_before", "kept", "lost", "warnings"):
             check(plan[field] == first[field], "%s has the %s %s, and the dry run %s" % (name, field, plan[field], first[field]))
     return "%d interfaces write revision %d, as the dry run says" % (len(INTERFACES), first["revision_after"])
+
+
+def archived_directory(bench):
+    """A job restores another member's archived data directory from a backup disk onto an encrypted one."""
+    state = bench.disk_for_etcd("state.img", integrity=False)
+    survivor = os.path.join(bench.tree(), "var/lib/etcd")
+    archive = subprocess.run(["tar", "-C", bench.tree(), "--zstd", "-cS", "var/lib/etcd"], stdout=subprocess.PIPE, check=True)
+    backup = _file_system(bench, "BACKUP", {"etcd.tar.zst": archive.stdout})
+    with open(bench.path("job.json"), "w") as file:
+        json.dump({"version": 1, "strategy": "restore", "backup": {"from": "LABEL=BACKUP:/etcd.tar.zst"},
+                   "consent": {"luks-uuid": _uuid(state)}, "name": "cp-0", "peer-urls": ["http://127.0.0.1:2380"]}, file)
+    before = sha256(backup)
+    steps = bench.guest('rescue job run --job "$WORK/job.json" --secret "$SECRET" --json\n', state, backup)
+    plan = steps["job"].expect(0).json()["plan"]
+    check(plan["survivor"]["name"] == "cp-0" and plan["revision_after"] > 10**9, "the job's plan is %s" % plan)
+    check(sha256(backup) == before, "the backup's disk was changed")
+    bench.read_disk(state, bench.path("after"))
+
+    # A recovery in place keeps every write, as the peers suite shows.
+    original = shutil.copytree(survivor, bench.path("original"))
+    subprocess.run([bench.program, "apply", original, "--yes"], check=True)
+    etcd = versions.program(versions.newest("3.5"), "etcd")
+    expected = served_values(etcd, original)
+    served = served_values(etcd, bench.path("after/var/lib/etcd"))
+    wrong = sorted({key for key, _ in served.items() ^ expected.items()})
+    check(not wrong, "%d keys are wrong, such as %s" % (len(wrong), wrong[:3]))
+    return "etcd serves all %d keys" % len(served)
+
+
+def served_values(etcd, data_dir):
+    port = process.reserve_ports()
+    url, peer_url = ("http://127.0.0.1:%d" % (port + step) for step in (0, 1))
+    server = process.Etcd(etcd, ["--data-dir=" + data_dir, "--listen-client-urls=" + url, "--advertise-client-urls=" + url,
+                                 "--listen-peer-urls=" + peer_url, *process.QUICK_ELECTIONS], data_dir + ".log")
+    server.start()
+    server.wait_ready(60)
+    keys = EtcdClient(url).range_all()[1]
+    server.kill()
+    return {key: state["value"] for key, state in keys.items()}

@@ -351,9 +351,10 @@ def given_up_objects(bench, version):
     check(found == {"deleted": b"old"}, "an ordinary backup gives %s" % found)
     os.makedirs(bench.path("store", "v2"))
     shutil.copy(newest, bench.path("store", "v2", "Full-00000000-00000006-1766000000"))
-    for source, code in ((bench.path("store"), "other-past"), (server.data_dir, "data-directory")):
-        error = json.loads(look(source, "--json", accept=(2,)))["error"]
-        check(error["code"] == code, "%s is refused with %s" % (source, error))
+    error = json.loads(look(bench.path("store"), "--json", accept=(2,)))["error"]
+    check(error["code"] == "other-past", "the store is refused with %s" % error)
+    error = json.loads(look(server.data_dir, "--json", accept=(2,)))["error"]
+    check("with itself" in error["message"], "the member's own data is refused with %s" % error)
     return "a member directory, a data directory and a snapshot give the same objects"
 
 

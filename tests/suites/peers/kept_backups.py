@@ -3,7 +3,6 @@
 import gzip
 import os
 import pathlib
-import shutil
 import subprocess
 import time
 import zipfile
@@ -33,13 +32,6 @@ def archives(bench, version):
         return bench.rescue.run("plan", bench.path("new"), "--from", source, "--name", NAME,
                                 "--peer-url", member.peer_url, "--json").json()
 
-    def check_unpacks(archive, reason):
-        error = plan(archive).get("error", {})
-        check(error.get("code") == "packed" and reason in error["message"], f"{archive}: {error}")
-        subprocess.run(error["hint"].split(": ")[-1], shell=True, check=True)
-        check(plan("unpacked")["backup"]["revision"] == 4, archive + " does not lead to the newest snapshot")
-        shutil.rmtree("unpacked")
-
     newest = files[-1].read_bytes()
     pathlib.Path("parts.db.gz").write_bytes(gzip.compress(newest[:100]) + gzip.compress(newest[100:]) + gzip.compress(b""))
     check(plan("parts.db.gz")["backup"]["revision"] == 4, "a gzip file with three members is not read")
@@ -49,18 +41,18 @@ def archives(bench, version):
                       tar -cf mixed.tar parts.db.gz -C backup etcd-0.db; mkdir only; cp all.tgz only
                       cp --sparse=always backup/etcd-2.db holes.db; truncate -s -32 holes.db; truncate -s 1M holes.db
                       tar -Scf sparse.tar holes.db; mkfifo pipe""", shell=True, check=True)
-    names = ", ".join(map(str, files))
-    for archive, reason in (("all.tgz", names), ("all.tar", names), ("only", names), ("nested.tar", "gzip"),
-                            ("mixed.tar", "2 backups"), ("sparse.tar", "sparse")):
-        check_unpacks(archive, reason)
     with zipfile.ZipFile("all.zip", "w", zipfile.ZIP_DEFLATED) as archive:
         for file in files:
             archive.write(file)
-    check(names in plan("all.zip")["error"]["message"], "the entries of a zip file are not named")
+    revisions = dict.fromkeys(("all.tgz", "all.tar", "all.zip", "only", "nested.tar", "mixed.tar", "sparse.tar"), 4)
+    revisions |= {"all.tgz/backup/etcd-0.db": 2, "all.zip/backup/etcd-1.db": 3}
+    for source, revision in revisions.items():
+        found = plan(source)
+        check(found.get("backup", {}).get("revision") == revision, f"{source} does not give revision {revision}: {found}")
     for source in ("-", "pipe"):
         check("cannot come from a pipe" in plan(source)["error"]["message"], source + " gets another reason")
     member.stop()
-    return "seven archives are refused with their reason"
+    return "seven archives give their newest snapshot, unless an entry is named"
 
 
 def being_written(bench, version):

@@ -4,7 +4,6 @@ import fcntl
 import glob
 import json
 import os
-import shlex
 import shutil
 import socket
 import subprocess
@@ -145,21 +144,13 @@ def no_move_over_another_clusters_data(lab):
         check(error["code"] == "other-directory" and ("mv -T" in error["hint"]) == (member is own), str(error))
 
 
-def follow_into_place(lab, member, source):
-    """Pastes each step twice beside the data, and returns their sentences."""
-    words, sentences = ["plan", member.data, "--from", source], ""
-    while words[0] == "plan":
-        error = lab.rescue.run(*words, "--json").json()["error"]
-        check(error["code"] in ("data-directory", "packed"), str(error))
-        for step in error["steps"]:
-            sentences += step["sentence"] + "\n"
-            if step["action"] == "other":
-                first, second = (lab.shell(f"cd {member.root}; {step['command']}") for _ in range(2))
-                check(first.returncode == 0 and second.returncode != 0, f"{step}: {first.stdout}")
-        words = shlex.split(error["steps"][-1]["command"])[1:]
-    steps = lab.rescue.run(*words, "--json").json()["diagnosis"]["steps"]
-    check(steps[-1]["action"] == "start", f"the steps do not end with the start: {steps}")
-    return sentences
+def restore_copy(lab, member, source):
+    """Returns the plan that one command has applied."""
+    done = lab.rescue.run("apply", member.data, "--from", source, "--yes", "--json")
+    check(done.status == 0, done.describe())
+    actions = [step["action"] for step in done.json()["steps"]]
+    check("start" in actions, f"the steps do not start etcd: {actions}")
+    return done.json()["plan"]
 
 
 @scene(only=is_usual)
@@ -191,15 +182,17 @@ def copied_data_directory(lab):
         member.stop()
 
     check_serves()
-    check("which loses 2 keys" in follow_into_place(lab, member, lab.path("gnu.tgz")), "the loss is not stated")
+    check(restore_copy(lab, member, lab.path("gnu.tgz"))["loss"]["keys"] == 2, "the loss is not stated")
     for name in ("pax.tgz", "ustar.tgz", "backup"):
-        check("loses" not in follow_into_place(lab, member, lab.path(name)), "a loss is made up")
-    check(lab.shell(f"grep -rq /newer {member.data}/member.replaced").returncode == 0, "the survivor is gone")
-    shutil.rmtree(member.data)
-    follow_into_place(lab, member, copy)
+        plan = restore_copy(lab, member, lab.path(name))
+        check(plan["loss"]["keys"] == plan["loss"]["writes"] == 0, f"a loss is made up: {plan['lost']}")
+    check(lab.shell(f"grep -rq /newer {member.data}/member.before-restore").returncode == 0, "the survivor is gone")
     check_serves()
-    subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=700", "data", member.data], check=True)
-    follow_into_place(lab, member, lab.path("short.tar"))
+    shutil.rmtree(member.data)
+    restore_copy(lab, member, copy)
+    check_serves()
+    subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=700,uid=" + member.user, "data", member.data], check=True)
+    restore_copy(lab, member, lab.path("short.tar"))
     check_serves()
     check(folder.fingerprint(copy) == before, "the backup has changed")
 
