@@ -18,7 +18,7 @@ Effects ChooseBackup(Model& model, const std::string& from) {
 Choice DescribeBackup(const FoundBackup& backup, bool names_member, bool is_stranger) {
   Choice choice{fmt::format("{} on {}", Printable(backup.path), backup.disk)};
   choice.details = {Text(
-      fmt::format("{} {}, {}", backup.is_directory ? "newest snapshot" : "snapshot",
+      fmt::format("{} {}, {}", backup.is_directory ? "newest snapshot" : "backup",
                   backup::DescribeTime(backup.made, backup.by_file), FormatSize(backup.size)))};
   if (!names_member || backup.members.empty()) return choice;
   const std::string member =

@@ -11,6 +11,7 @@ namespace {
 constexpr const char* kBackupDirectories[] = {"backup",
                                               "backups",
                                               "etc/kubernetes/tmp",
+                                              "kubernetes/tmp",  // the same on Constellation
                                               "var/backups",
                                               "var/lib/etcd-backup",
                                               "var/lib/rancher/k3s/server/db/snapshots",

@@ -18,9 +18,11 @@ from etcdlab.waiting import wait_until
 MEMBERS = {"stale": ("0", 0), "stale-rescued": ("0", 0), "emptied-with-backup": ("0", 0), "stale-copy": ("1-stale", 1), "wiped": ("wiped", 0),
            "restored": ("restored", 0),
            "intact": ("1", 1), "corrupt": ("1", 1), "corrupt-unencrypted": ("1", 1), "emptied": ("1", 1), "rescued": ("1", 1),
-           "without-wal": ("1", 1), "third": ("2", 2)}
+           "emptied-with-copy": ("1", 1), "without-wal": ("1", 1), "third": ("2", 2)}
 BACKUPS = {"old-backup": ["old.db"], "new-backup": ["new.db", "old.db"], "bad-backup": ["new.db", "old.db"],
-           "mixed-backup": ["new.db", "staging.db"], "later-backups": ["new.db", "wiped-1.db", "wiped-2.db"]}
+           "mixed-backup": ["new.db", "staging.db"], "later-backups": ["new.db", "wiped-1.db", "wiped-2.db"],
+           "archived-backup": ["old.db"]}  # and an archive of member 2's data directory
+KUBEADM_COPY = "kubernetes/tmp/kubeadm-backup-etcd-2026-01-05-10-00-00/etcd"
 PAGE = 4096
 
 
@@ -114,6 +116,8 @@ def _make_backup_disk(data, name, tree, image):
     if name == "bad-backup":
         with open(os.path.join(tree, "new.db"), "ab") as file:
             file.write(b"not its SHA-256".ljust(32))
+    if name == "archived-backup":
+        disaster.run(["tar", "-C", data, "--zstd", "-cSf", os.path.join(tree, "etcd.tar.zst"), "2"])
     disaster.make_backup_disk(image, tree)
 
 
@@ -121,7 +125,10 @@ def _make_member_disk(bench, data, name, tree, image):
     directory, number = MEMBERS[name]
     flags = wizard_scenes.flags_of("main", number, "{DATA_DIR}")
     disaster.make_tree(os.path.join(data, directory), {"old_flags": flags, "etcd": versions.newest("3.5")}, tree)
-    etcd, size = os.path.join(tree, "var/lib/etcd"), str(disaster.disk_mib(tree) + 64)
+    etcd = os.path.join(tree, "var/lib/etcd")
+    if name == "emptied-with-copy":
+        shutil.copytree(etcd, os.path.join(tree, KUBEADM_COPY))
+    size = str(disaster.disk_mib(tree) + 64)
     if name.startswith("corrupt"):
         _destroy_old_page(os.path.join(etcd, "member/snap/db"))
     if name.startswith("emptied"):

@@ -52,6 +52,8 @@ SCENES = {
     "emptied": Scene(["emptied"], "/dev/ubda has no etcd data", status=6),
     "emptied-and-backup": Scene(["emptied", "new-backup"], RESTORES, "accept", "new", 0),
     "emptied-and-bad-backup": Scene(["emptied", "bad-backup"], "Restore the backup /dev/ubdb:/old.db", "accept"),
+    "emptied-and-archive": Scene(["emptied", "archived-backup"], "Restore the backup /dev/ubdb:/etcd.tar.zst", "accept", "new", 0),
+    "emptied-with-copy": Scene(["emptied-with-copy"], f"Restore the backup /{aged_scenes.KUBEADM_COPY}/member", "accept", "new", 0),
     "wiped-and-backup": Scene(["wiped", "new-backup"], "but a backup has more", "accept", "new", 0, "restore"),
     "wiped-and-later-backups": Scene(["wiped", "later-backups"], "has lost data: it started over", "accept", "new", 0, "restore"),
     "restored-and-backup": Scene(["restored", "new-backup"], "/new.db has that history, and is not used", status=0),
