@@ -19,7 +19,7 @@ constexpr std::uint64_t kAheadOfHash = 32 * kMiB;
 // short-lived threads on the core that has started them.
 class TrailingHash {
  public:
-  explicit TrailingHash(const CopyTarget& target) : target_(target) {}
+  TrailingHash(const FileView& files, const std::string& path) : files_(files), path_(path) {}
   TrailingHash(const TrailingHash&) = delete;
   TrailingHash& operator=(const TrailingHash&) = delete;
   ~TrailingHash() { Publish(kEnd); }
@@ -27,7 +27,7 @@ class TrailingHash {
   void Reach(std::uint64_t written) {
     if (written < kWriteBehind) return;
     if (!thread_.valid()) {
-      thread_ = std::async([this, copy = target_.Open()] {
+      thread_ = std::async([this, copy = files_.Open(path_)] {
         if (copy) Follow(**copy);
       });
     }
@@ -41,7 +41,7 @@ class TrailingHash {
   Result<Digested> Finish(std::uint64_t size) {
     Publish(kEnd);
     if (thread_.valid()) thread_.get();
-    ASSIGN_OR_RETURN(const auto copy, target_.Open());
+    ASSIGN_OR_RETURN(const auto copy, files_.Open(path_));
     RETURN_IF_ERROR(HashUpTo(*copy, size));
     return Digested{digest_.Finish(), encryption_.provider()};
   }
@@ -81,7 +81,8 @@ class TrailingHash {
     return {};
   }
 
-  const CopyTarget& target_;
+  const FileView& files_;
+  const std::string& path_;
   SnapshotDigest digest_;
   EncryptionFinder encryption_;
   ReadBuffer buffer_{kPiece};
@@ -92,29 +93,13 @@ class TrailingHash {
   std::future<void> thread_;  // last, because it uses the others
 };
 
-class NamedTarget final : public CopyTarget {
- public:
-  NamedTarget(FileSystem& files, const std::string& path) : files_(files), path_(path) {}
-  Status WriteAt(std::uint64_t offset, ByteView bytes) override {
-    return files_.WriteAt(path_, offset, bytes);
-  }
-  Result<std::unique_ptr<ReadableFile>> Open() const override { return files_.Open(path_); }
-  void StartWriting(std::uint64_t offset, std::uint64_t length) override {
-    files_.StartWriting(path_, offset, length);
-  }
-
- private:
-  FileSystem& files_;
-  const std::string& path_;
-};
-
 // Writes the piece at `offset`, and may use the buffer for that. Returns its size, or 0 at the end.
 using NextPiece =
     std::function<Result<std::size_t>(std::uint64_t offset, std::span<std::byte> buffer)>;
 
-Result<Digested> CopyPieces(const NextPiece& next, CopyTarget& target,
+Result<Digested> CopyPieces(const NextPiece& next, FileSystem& files, const std::string& path,
                             const std::function<void(std::uint64_t)>& progress) {
-  TrailingHash hash(target);
+  TrailingHash hash(files, path);
   ReadBuffer buffer(kPiece);
   std::uint64_t done = 0;
   std::uint64_t started = 0;
@@ -124,7 +109,7 @@ Result<Digested> CopyPieces(const NextPiece& next, CopyTarget& target,
     done += got;
     hash.Reach(done);
     if (done - started >= kWriteBehind) {
-      target.StartWriting(started, done - started);
+      files.StartWriting(path, started, done - started);
       started = done;
     }
     if (progress) progress(done);
@@ -135,18 +120,12 @@ Result<Digested> CopyPieces(const NextPiece& next, CopyTarget& target,
 
 Result<Digested> CopyHashed(ByteSource& source, FileSystem& files, const std::string& path,
                             const std::function<void(std::uint64_t)>& progress) {
-  NamedTarget target(files, path);
-  return CopyHashed(source, target, progress);
-}
-
-Result<Digested> CopyHashed(ByteSource& source, CopyTarget& target,
-                            const std::function<void(std::uint64_t)>& progress) {
   const auto next = [&](std::uint64_t offset, std::span<std::byte> buffer) -> Result<std::size_t> {
     ASSIGN_OR_RETURN(const std::size_t got, source.Read(buffer));
-    RETURN_IF_ERROR(target.WriteAt(offset, buffer.first(got)));
+    RETURN_IF_ERROR(files.WriteAt(path, offset, buffer.first(got)));
     return got;
   };
-  return CopyPieces(next, target, progress);
+  return CopyPieces(next, files, path, progress);
 }
 
 Result<Digested> CopyFileHashed(const ReadableFile& source, FileSystem& files,
@@ -160,8 +139,7 @@ Result<Digested> CopyFileHashed(const ReadableFile& source, FileSystem& files,
     RETURN_IF_ERROR(files.WriteAt(path, offset + copied, rest.first(read)));
     return copied + read;
   };
-  NamedTarget target(files, path);
-  return CopyPieces(next, target, progress);
+  return CopyPieces(next, files, path, progress);
 }
 
 }  // namespace rescue::backup

@@ -9,21 +9,10 @@
 
 namespace rescue::backup {
 
-// The file that is written. It is empty at first.
-class CopyTarget {
- public:
-  virtual ~CopyTarget() = default;
-  virtual Status WriteAt(std::uint64_t offset, ByteView bytes) = 0;
-  virtual Result<std::unique_ptr<ReadableFile>> Open() const = 0;
-  virtual void StartWriting(std::uint64_t offset, std::uint64_t length) = 0;  // as in FileSystem
-};
-
 // `path` exists and is empty. `progress` is told how many plain bytes are copied. Memory: a few
 // MiB. Errors: those of the source and of the file.
 Result<Digested> CopyHashed(ByteSource& source, FileSystem& files, const std::string& path,
                             const std::function<void(std::uint64_t)>& progress = {});
-Result<Digested> CopyHashed(ByteSource& source, CopyTarget& target,
-                            const std::function<void(std::uint64_t)>& progress);
 
 // The same for a file that is stored as it is. The kernel copies it, if it can.
 Result<Digested> CopyFileHashed(const ReadableFile& source, FileSystem& files,

@@ -4,12 +4,19 @@
 #include <sys/mman.h>
 #include <sys/statvfs.h>
 
+#include <condition_variable>
+#include <deque>
+#include <future>
+
 #include "rescue/common/base/real_file.h"
+#include "rescue/etcd/backup/encryption_finder.h"
 
 namespace rescue::backup {
 namespace {
 
 constexpr std::string_view kScratchName = "the unpacked backup";
+constexpr std::size_t kPieceSize = kMiB;
+constexpr std::size_t kPieces = 8;
 
 // /tmp is often in memory. A container with a read-only root may only have /dev/shm.
 std::string TemporaryDirectory() {
@@ -27,6 +34,53 @@ UniqueFd CreateAndUnlink(const std::string& directory) {
   UniqueFd fd(::mkostemp(path.data(), O_CLOEXEC));
   return fd && ::unlink(path.c_str()) == 0 ? std::move(fd) : UniqueFd();
 }
+
+// Decompression is the slowest part, so another thread stores the pieces meanwhile.
+class BackgroundWriter {
+ public:
+  explicit BackgroundWriter(std::function<Status(ByteView)> store) : store_(std::move(store)) {}
+  BackgroundWriter(const BackgroundWriter&) = delete;
+  BackgroundWriter& operator=(const BackgroundWriter&) = delete;
+  ~BackgroundWriter() { (void)Add({}); }
+
+  // Returns when fewer than kPieces are waiting. An empty piece is the last, and waits for all.
+  Status Add(ByteView piece) {
+    if (!thread_.valid() && piece.size() == kPieceSize) thread_ = std::async([this] { Run(); });
+    // It is deferred if no thread could be started.
+    if (!thread_.valid() ||
+        thread_.wait_for(std::chrono::seconds(0)) == std::future_status::deferred)
+      return store_(piece);
+    std::unique_lock lock(mutex_);
+    pieces_.push_back(piece);
+    changed_.notify_one();
+    changed_.wait(lock, [&] { return pieces_.size() < (piece.empty() ? 1 : kPieces); });
+    if (piece.empty()) thread_ = {};
+    return status_;
+  }
+
+ private:
+  void Run() {
+    std::unique_lock lock(mutex_);
+    for (bool is_last = false; !is_last;) {
+      changed_.wait(lock, [&] { return !pieces_.empty(); });
+      const ByteView piece = pieces_.front();
+      is_last = piece.empty();
+      lock.unlock();
+      Status stored = store_(piece);
+      lock.lock();
+      if (status_) status_ = std::move(stored);
+      pieces_.pop_front();
+      changed_.notify_one();
+    }
+  }
+
+  std::function<Status(ByteView)> store_;
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  std::deque<ByteView> pieces_;
+  Status status_;
+  std::future<void> thread_;
+};
 
 }  // namespace
 
@@ -70,8 +124,33 @@ bool ScratchFile::HasRoom(std::uint64_t size) const {
   return size <= free - free / 10;
 }
 
-Status ScratchFile::WriteAt(std::uint64_t offset, ByteView bytes) {
-  return WriteToAt(fd_.get(), bytes, offset) ? Status() : FailErrno("write", kScratchName, errno);
+Result<Digested> ScratchFile::Append(ByteSource& source, bool is_database,
+                                     const std::function<Status(std::uint64_t)>& progress) {
+  SnapshotDigest digest;
+  EncryptionFinder encryption;
+  if (buffer_.bytes().empty()) buffer_ = ReadBuffer(kPieces * kPieceSize);
+  BackgroundWriter writer([&](ByteView piece) -> Status {
+    if (piece.empty()) return {};
+    const std::uint64_t offset = std::exchange(size_, size_ + piece.size());
+    if (is_database) {
+      digest.Update(piece);
+      encryption.Look(piece);
+    }
+    const bool is_written = !is_database && IsZero(piece)
+                                ? ::ftruncate(fd_.get(), static_cast<off_t>(size_)) == 0
+                                : WriteToAt(fd_.get(), piece, offset);
+    if (!is_written) return FailErrno("write", kScratchName, errno);
+    if (is_database && is_in_data_directory_ && size_ % (kPieces * kPieceSize) == 0)
+      (void)::sync_file_range(fd_.get(), 0, 0, SYNC_FILE_RANGE_WRITE);
+    return {};
+  });
+  for (std::uint64_t done = 0, number = 0;; ++number) {
+    const auto piece = buffer_.bytes().subspan(number % kPieces * kPieceSize, kPieceSize);
+    ASSIGN_OR_RETURN(const std::size_t count, source.Read(piece));
+    RETURN_IF_ERROR(writer.Add(piece.first(count)));
+    if (count == 0) return Digested{digest.Finish(), encryption.provider()};
+    RETURN_IF_ERROR(progress(done += count));
+  }
 }
 
 Result<std::unique_ptr<ReadableFile>> ScratchFile::Open() const {
@@ -79,12 +158,6 @@ Result<std::unique_ptr<ReadableFile>> ScratchFile::Open() const {
   struct stat status{};
   if (::fstat(fd.get(), &status) != 0) return FailErrno("open", kScratchName, errno);
   return MakeRealFile(std::move(fd), status, std::string(kScratchName));
-}
-
-void ScratchFile::StartWriting(std::uint64_t offset, std::uint64_t length) {
-  if (!is_in_data_directory_) return;
-  (void)::sync_file_range(fd_.get(), static_cast<off_t>(offset), static_cast<off_t>(length),
-                          SYNC_FILE_RANGE_WRITE);
 }
 
 }  // namespace rescue::backup

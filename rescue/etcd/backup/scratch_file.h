@@ -3,7 +3,7 @@
 #pragma once
 
 #include "rescue/common/base/unique_fd.h"
-#include "rescue/etcd/backup/copy.h"
+#include "rescue/etcd/backup/snapshot_file.h"
 
 namespace rescue::backup {
 
@@ -14,7 +14,7 @@ struct ScratchPlace {
   std::function<std::uint64_t()> memory = {};
 };
 
-class ScratchFile final : public CopyTarget {
+class ScratchFile {
  public:
   // Takes the first place with room for `size` bytes. Error: that of LacksSpace.
   static Result<std::shared_ptr<ScratchFile>> Create(const ScratchPlace& place, std::uint64_t size,
@@ -25,14 +25,19 @@ class ScratchFile final : public CopyTarget {
   // A tenth of the free space is left to others, because a running etcd may use the same disk.
   bool HasRoom(std::uint64_t size) const;
 
-  Status WriteAt(std::uint64_t offset, ByteView bytes) override;
-  Result<std::unique_ptr<ReadableFile>> Open() const override;
-  void StartWriting(std::uint64_t offset, std::uint64_t length) override;
+  // Appends the rest of `source`. Only a database is hashed. In anything else,
+  // such as a WAL segment, zeros become a hole. `progress` can end it with an error.
+  Result<Digested> Append(ByteSource& source, bool is_database,
+                          const std::function<Status(std::uint64_t)>& progress);
+  Result<std::unique_ptr<ReadableFile>> Open() const;
+  std::uint64_t size() const { return size_; }
 
  private:
   UniqueFd fd_;
   std::function<std::uint64_t()> memory_;
   bool is_in_data_directory_ = false;
+  std::uint64_t size_ = 0;
+  ReadBuffer buffer_{0};
 };
 
 }  // namespace rescue::backup

@@ -24,11 +24,13 @@ class BorrowedFile final : public ReadableFile {
 // A stream whose first bytes have been looked at.
 class PeekedSource final : public ByteSource {
  public:
-  PeekedSource(ByteView start, ByteSource& rest) : start_(start), rest_(rest) {}
+  PeekedSource(ByteView start, ByteSource& rest, bool has_rest)
+      : start_(start), rest_(rest), has_rest_(has_rest) {}
   Result<std::size_t> Read(std::span<std::byte> into) override {
     const std::size_t known = std::min(start_.size(), into.size());
     std::ranges::copy(start_.first(known), into.begin());
     start_ = start_.subspan(known);
+    if (!has_rest_) return known;
     ASSIGN_OR_RETURN(const std::size_t more, rest_.Read(into.subspan(known)));
     return known + more;
   }
@@ -37,6 +39,7 @@ class PeekedSource final : public ByteSource {
  private:
   ByteView start_;
   ByteSource& rest_;
+  bool has_rest_;
 };
 
 bool IsNamedLikeBackup(const std::string& path) {
@@ -85,12 +88,12 @@ class Unpacker {
     UnpackedEntry& entry = files_.entries[JoinPath(files_.path, kContent)];
     if (!IsSeekable(packing.compression)) {
       ASSIGN_OR_RETURN(const auto scratch, CreateScratch(size));
-      return AddDatabase(*OpenObject(*file, options), *scratch, entry);
+      return Store(*OpenObject(*file, options), *scratch, entry);
     }
     const auto scratch = size > kStreamCache
                              ? ScratchFile::Create(cache_.place, 3 * size, files_.path)
                              : Fail(Error());
-    if (scratch) return AddDatabase(*OpenObject(*file, options), **scratch, entry);
+    if (scratch) return Store(*OpenObject(*file, options), **scratch, entry);
     files_.stored = file;
     ASSIGN_OR_RETURN(entry.file, OpenSeekable(std::make_unique<BorrowedFile>(files_.stored),
                                               options, kStreamCache));
@@ -121,7 +124,6 @@ class Unpacker {
     ASSIGN_OR_RETURN(const Bytes start, found.content.ReadUpTo(kDeclaredSizeNeeds));
     UnpackedEntry entry;
     entry.status.modified = found.modified;
-    PeekedSource content(start, found.content);
     const bool is_database = StartsAsBackend(start);
     const std::uint64_t size =
         found.size.value_or(DeclaredBackendSize(FirstBytes(start), {Compression::kNone, 0, name})
@@ -138,8 +140,8 @@ class Unpacker {
       return {};
     }
     if (!is_database) shared_ = *scratch;
-    RETURN_IF_ERROR(is_database ? AddDatabase(content, **scratch, entry)
-                                : AddShared(content, is_kept ? kMaxFullSize : needed, entry));
+    PeekedSource content(start, found.content, is_kept);
+    RETURN_IF_ERROR(Store(content, **scratch, entry));
     files_.entries[name] = std::move(entry);
     return {};
   }
@@ -150,35 +152,24 @@ class Unpacker {
     return ScratchFile::Create(cache_.place, size, files_.path);
   }
 
-  Status AddDatabase(ByteSource& content, ScratchFile& scratch, UnpackedEntry& entry) {
-    ASSIGN_OR_RETURN(entry.digest, CopyHashed(content, scratch, [&](std::uint64_t) {
-                       activity_.Reach(content.stored_position());
-                     }));
-    ASSIGN_OR_RETURN(entry.file, scratch.Open());
-    entry.status.size = entry.digest->size;
+  // A database has a scratch file to itself. All other entries share one, because a store has
+  // thousands.
+  Status Store(ByteSource& content, ScratchFile& scratch, UnpackedEntry& entry) {
+    const bool is_database = &scratch != shared_.get();
+    entry.offset = scratch.size();
+    const auto progress = [&](std::uint64_t done) -> Status {
+      activity_.Reach(content.stored_position());
+      return done > kMaxFullSize ? Fail(TooLarge(files_.path, kMaxFullSize)) : Status();
+    };
+    ASSIGN_OR_RETURN(Digested digest, scratch.Append(content, is_database, progress));
+    entry.status.size = scratch.size() - entry.offset;
     files_.bytes += entry.status.size;
-    return {};
-  }
-
-  // All other entries share one file, because a store has thousands. Most of a WAL segment is zeros,
-  // which become a hole.
-  Status AddShared(ByteSource& content, std::uint64_t limit, UnpackedEntry& entry) {
-    entry.offset = shared_end_;
-    ReadBuffer buffer(kDeclaredSizeNeeds);
-    while (entry.status.size < limit) {
-      ASSIGN_OR_RETURN(const std::size_t count, content.Read(buffer.bytes()));
-      if (count == 0) break;
-      const ByteView piece = buffer.bytes().first(count);
-      if (!IsZero(piece)) RETURN_IF_ERROR(shared_->WriteAt(shared_end_, piece));
-      shared_end_ += count;
-      entry.status.size += count;
+    if (is_database) entry.digest = std::move(digest);
+    auto& reader = is_database ? entry.file : shared_reader_;
+    if (!reader) {
+      ASSIGN_OR_RETURN(reader, scratch.Open());
     }
-    RETURN_IF_ERROR(shared_->WriteAt(shared_end_, Bytes(1)));
-    if (!shared_reader_) {
-      ASSIGN_OR_RETURN(shared_reader_, shared_->Open());
-    }
-    entry.file = shared_reader_;
-    files_.bytes += entry.status.size;
+    entry.file = reader;
     return {};
   }
 
@@ -188,7 +179,6 @@ class Unpacker {
   bool is_short_ = false;
   std::shared_ptr<ScratchFile> shared_;
   std::shared_ptr<const ReadableFile> shared_reader_;
-  std::uint64_t shared_end_ = 0;
 };
 
 // A directory may have hundreds of backups, which are all read.
