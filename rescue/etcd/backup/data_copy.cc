@@ -85,7 +85,7 @@ Status CheckDatabaseFile(const FileView& data) {
                 "stop that etcd, or save a snapshot of it and use that instead");
   }
   (void)::flock((*file)->descriptor(), LOCK_UN);
-  // Somebody has put a snapshot in the place of the database.
+  // The operator may have put a snapshot in the place of the database.
   if (!etcd::HasSnapshotTrailer((*file)->size())) return {};
   ASSIGN_OR_RETURN(const SnapshotFile judged, JudgeSnapshot(**file));
   return Accept(judged, {}, etcd::kBackendPath);

@@ -267,7 +267,7 @@ Status RestoreBuilder::CheckMember(FileSystem& data, const std::string& place) {
 }
 
 // The file is changed once it is linked, so it must not be needed again: a corrupt delta would make
-// the build begin anew.
+// the build start again.
 std::unique_ptr<ReadableFile> OpenIfLinkable(const Source& source, const RestorePlan& restore) {
   if (!source.deltas.empty() || restore.options.compact || source.in_store) return nullptr;
   auto file = OpenPlainBase(source);

@@ -16,7 +16,7 @@ struct ScratchPlace {
 
 class ScratchFile {
  public:
-  // Takes the first place with room for `size` bytes. Error: that of LacksSpace.
+  // Takes the first place with free space for `size` bytes. Error: that of LacksSpace.
   static Result<std::shared_ptr<ScratchFile>> Create(const ScratchPlace& place, std::uint64_t size,
                                                      std::string_view shown);
   // The error kRefused "no-space", for `shown`, which needs `size` bytes.
