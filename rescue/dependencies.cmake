@@ -122,6 +122,7 @@ set_target_properties(PkgConfig::ncursesw PROPERTIES INTERFACE_COMPILE_OPTIONS "
 if(RESCUE_STATIC)
   # Debian's static libcrypto needs these.
   set_property(TARGET OpenSSL::Crypto APPEND PROPERTY INTERFACE_LINK_LIBRARIES ZLIB::ZLIB zstd)
+  # libarchive's tar and zip readers and its filters need these. Its other formats are not linked.
   set_property(TARGET PkgConfig::archive APPEND PROPERTY INTERFACE_LINK_LIBRARIES nettle lzma zstd lz4 bz2 ZLIB::ZLIB)
   # Debian has these only as shared libraries. Nothing that needs them is linked: see
   # NeedsFullProgram in rescue/common/base/base.h.

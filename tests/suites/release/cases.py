@@ -257,7 +257,7 @@ def sums(bench):
     with open(bench.artefact("*.spdx.json"), encoding="utf-8") as file:
         document = json.load(file)
     names = {package["name"] for package in document["packages"]}
-    check({"etcd-rescue", "libc-ares-dev", "libcares2", "libnghttp2-dev", "libyaml-cpp-dev", "nlohmann-json3-dev",
+    check({"etcd-rescue", "libarchive-dev", "libarchive13t64", "libc-ares-dev", "libcares2", "libnghttp2-dev", "libyaml-cpp-dev", "nlohmann-json3-dev",
            "libcryptsetup12", "libmount-dev", "libmount1", "grub-pc-bin"} <= names, "the list lacks libraries: %s" % sorted(names))
     licences = {package["name"]: package["licenseDeclared"] for package in document["packages"]}
     check(licences["nlohmann-json3-dev"] == "MIT" and licences["libmount1"] == "GPL-2.0-or-later", "licences: %s" % licences)
