@@ -89,15 +89,20 @@ class ArchiveReader final : public ByteSource {
 
   // Returns null at the end.
   Result<archive_entry*> NextEntry() {
-    // libarchive converts names to the locale's encoding, and drops those that do not fit.
+    // libarchive converts a zip file's names to the locale's encoding when they are first needed,
+    // and drops those that do not fit.
     static const locale_t kUtf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
     const locale_t former = uselocale(kUtf8);
     archive_entry* entry = nullptr;
     const int result = archive_read_next_header(get(), &entry);
+    const bool has_header = result == ARCHIVE_OK || result == ARCHIVE_WARN;
+    const bool lacks_name = has_header && archive_entry_pathname(entry) == nullptr;
     uselocale(former);
     if (result == ARCHIVE_EOF) return nullptr;
+    if (lacks_name && kUtf8 == nullptr)
+      return Packed(options_.name, "a name in it is not ASCII, and the locale C.UTF-8 is missing");
     // A tar file only gets warnings about names and attributes.
-    if (result != ARCHIVE_OK && (result != ARCHIVE_WARN || is_zip())) return Fail(LastError());
+    if (!has_header || lacks_name || (result == ARCHIVE_WARN && is_zip())) return Fail(LastError());
     missing_ = static_cast<std::uint64_t>(archive_entry_size(entry));
     return entry;
   }
@@ -274,10 +279,10 @@ Status ForEachEntry(const ReadableFile& file, const Packing& packing, const std:
     if (size > kMaxArchiveSize - total) return Fail(TooLarge(shown, kMaxArchiveSize));
     total += size;
     ASSIGN_OR_RETURN(const bool is_file, IsFile(header, reader.is_zip(), shown));
-    const char* const path = archive_entry_pathname(header);
     const char* const link = archive_entry_hardlink(header);
-    if (!is_file || path == nullptr) continue;
-    ArchiveEntry entry{CleanEntryPath(path), link != nullptr ? CleanEntryPath(link) : "",
+    if (!is_file) continue;
+    ArchiveEntry entry{CleanEntryPath(archive_entry_pathname(header)),
+                       link != nullptr ? CleanEntryPath(link) : "",
                        archive_entry_size_is_set(header) != 0 ? std::optional(size) : std::nullopt,
                        archive_entry_mtime(header) * kNsPerSecond, reader};
     ASSIGN_OR_RETURN(const bool goes_on, visit(entry));

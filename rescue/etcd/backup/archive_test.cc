@@ -187,6 +187,12 @@ TEST_CASE("EveryFormatIsReadInEveryCompression") {
   CHECK_FALSE(SnapshotIn(Pack(short_name, ARCHIVE_FORMAT_CPIO_POSIX, ARCHIVE_FILTER_GZIP)));
 }
 
+TEST_CASE("AZipFileFromWindowsMayHaveBackslashesAndAnyLetters") {
+  const Bytes full = testing::FullContent(testing::SampleHistory(5), 6);
+  constexpr unsigned kUtf8Names = 1U << 11;
+  CHECK(SnapshotIn(Zip("Données\\снимок.db", full, true, kUtf8Names)) == full);
+}
+
 TEST_CASE("WhatCannotBeReadIsRefusedWithItsCause") {
   const Bytes full = testing::FullContent(testing::SampleHistory(5), 6);
   const Lying folder;
