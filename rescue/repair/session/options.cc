@@ -169,8 +169,9 @@ constexpr Option kOptions[] = {
      "make the restore strategy keep the cluster ID and member ID",
      [](Request& request) -> Slot { return &request.change.options.keep_ids; }},
     {"from", "backup.from", "BACKUP", kAnyBackup | kBackupPlace,
-     "a snapshot file, backup directory or object store; plan and apply restore it instead of "
-     "using the survivor's database. The backup can also be a copy of a database file. With "
+     "a snapshot, a copy of the data directory, a backup directory or an object store; plan and "
+     "apply restore it instead of using the survivor's database. It can be compressed, or in a "
+     "tar or zip file, which is unpacked into $TMPDIR. With "
      "--disk, the path can be on that disk or on this machine. For a backup on another disk, use "
      "LABEL=NAME:/PATH (or UUID=, SERIAL=, or a device). For an object store, use "
      "s3://BUCKET/PREFIX (or abs, gs, swift, oss)",
