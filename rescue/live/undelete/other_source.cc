@@ -66,7 +66,8 @@ Status CheckStoredSnapshot(const KeyStates& cluster, const ReadableFile& snapsho
 }  // namespace
 
 Status OtherSource::Open(const session::BackupOptions& options, bool is_diverged,
-                         const datadir::Target* target, DataSource& cluster) {
+                         const datadir::Target* target, DataSource& cluster,
+                         std::shared_ptr<backup::UnpackCache> unpacked) {
   if (options.from.empty()) return {};
   if (const auto member = LocateMember(options.from, target)) {
     std::error_code error;
@@ -81,7 +82,8 @@ Status OtherSource::Open(const session::BackupOptions& options, bool is_diverged
     ASSIGN_OR_RETURN(files_, datadir::OpenSetAside(datadir::Target(), *member));
     RETURN_IF_ERROR(CompareDirectory(*files_, options.from, cluster));
   } else {
-    ASSIGN_OR_RETURN(auto backups, session::OpenBackups::Open(options, live::ThisNode()));
+    ASSIGN_OR_RETURN(auto backups,
+                     session::OpenBackups::Open(options, live::ThisNode(), std::move(unpacked)));
     if (backups_.emplace(std::move(backups)).is_file()) {
       RETURN_IF_ERROR(CompareSnapshot(is_diverged, cluster));
     }

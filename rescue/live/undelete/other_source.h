@@ -12,7 +12,8 @@ class OtherSource {
   // data directory is always read as a diverged copy. A snapshot is, if `is_diverged` is set or it
   // has writes that the cluster never had.
   Status Open(const session::BackupOptions& options, bool is_diverged,
-              const datadir::Target* target, DataSource& cluster);
+              const datadir::Target* target, DataSource& cluster,
+              std::shared_ptr<backup::UnpackCache> unpacked);
   // Unmounts the backups' disk. Afterwards, `cluster` must not be read.
   Status Close();
 

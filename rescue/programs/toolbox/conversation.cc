@@ -16,6 +16,7 @@
 #include "rescue/programs/toolbox/confirmation.h"
 #include "rescue/programs/toolbox/new_machine.h"
 #include "rescue/repair/report/report.h"
+#include "rescue/repair/session/open_backups.h"
 
 namespace rescue::cli {
 namespace {
@@ -124,6 +125,7 @@ Status Conversation::Prepare(session::Command command) {
   request_ = *std::move(request);
   request_->diagnose = command_ != session::Command::kUndo;
   request_->kept_findings = std::make_shared<session::KeptFindings>();
+  request_->unpacked = session::NewUnpackCache();
   if (request_->disk) request_->disk->unlocked = &unlocked_;
   return {};
 }

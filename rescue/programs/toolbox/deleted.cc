@@ -68,6 +68,7 @@ struct DeletedCommand {
   bool show_value = false;
   bool show_secrets = false;
   const CLI::App* parsed = nullptr;
+  std::shared_ptr<backup::UnpackCache> unpacked = session::NewUnpackCache();
 
   // Set by Prepare.
   session::BackupOptions backup;
@@ -216,7 +217,7 @@ struct DeletedCommand {
     const auto read_with_other = [&](OpenedData data) -> Status {
       undelete::OtherSource other;
       RETURN_IF_ERROR(other.Open(backup, is_diverged || version == undelete::kVersionOfCopy,
-                                 data.target, data.source));
+                                 data.target, data.source, unpacked));
       // Later writes can erase the proof that a snapshot has diverged, and --all would then select the cluster's own deletions.
       std::error_code error;
       if (data.source.diverged != nullptr && !fs::is_directory(backup.from, error))

@@ -189,7 +189,7 @@ class Search {
 
 std::vector<WholeCommand> FindWholeCommands(Request request, const Outcome& outcome,
                                             const Error& error) {
-  // These are not planned, because each plan would unpack the archive again.
+  // These are not planned, because that would take a full plan for each backup.
   if (error.code == "several-clusters" || error.code == "several-stores") {
     std::vector<WholeCommand> choices;
     for (const CommandOption& option : error.retry | std::views::take(kMaxPlans))

@@ -139,7 +139,7 @@ Result<BackupLocation> LocateBackup(const Request& request, const datadir::Targe
     ASSIGN_OR_RETURN(const bool found, Exists(*location.files, location.path));
     if (found || !std::filesystem::exists(named->path, error)) return location;
   }
-  if (!cache) cache = NewUnpackCache();
+  if (!cache) cache = request.unpacked ? request.unpacked : NewUnpackCache();
   if (request.command == Command::kApply && target.volume == nullptr)
     cache->place.data_directory = datadir::RealPathOf(target);
   ASSIGN_OR_RETURN(auto open, OpenBackups::Open(options, request.live, cache));

@@ -458,6 +458,7 @@ Result<std::string> FromElsewhere::Apply(const Context& context, const Place& pl
   auto applied = edit::Apply(*target.data, *target.journal.files, target.journal.directory,
                              restore_.plan.edits, "restore from a backup", &locked,
                              place.CheckAfterLastEdit());
+  from_.cache->recent.clear();  // An unpacked database may now be the member's, and has changed.
   result.built = builder.built();
   result.built->promised = {};
   if (!applied) return Fail(std::move(applied).error());

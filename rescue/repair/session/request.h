@@ -3,6 +3,7 @@
 #pragma once
 
 #include "rescue/common/base/base.h"
+#include "rescue/etcd/backup/unpacked_files.h"
 #include "rescue/etcd/compare/compare_members.h"
 #include "rescue/etcd/plan/plan.h"
 #include "rescue/repair/datadir/data_dir.h"
@@ -104,7 +105,8 @@ struct Request {
   bool quick = false;      // do not look at every page of the backend
   // The result will be compared with other copies, so read the keys of the member or the backup.
   bool reads_keys = false;
-  std::shared_ptr<KeptFindings> kept_findings;  // may be null
+  std::shared_ptr<KeptFindings> kept_findings;    // may be null
+  std::shared_ptr<backup::UnpackCache> unpacked;  // shared by the runs of one command; may be null
 
   bool is_unattended = false;  // No operator answers the plan's question, as with --yes.
   bool before_undo = false;    // of kInspect: somebody wants to know what kUndo would take back

@@ -73,6 +73,17 @@ def little_space(bench, version):
     return "apply needs space for one database, and plan says what it needs"
 
 
+def unpacked_once(bench, version):
+    """After a refusal, the command plans again, to find the option that gets past it."""
+    node, _, size = save_large_snapshot(bench, version)
+    shell("truncate -s -32 snapshot.db; truncate -s +32 snapshot.db; zip -q1 zero.zip snapshot.db")
+    for command in ("plan", "apply"):
+        done = node.run(command, "zero.zip", *node.identity())
+        check("--accept-hash-mismatch" in done.stdout + done.stderr, done.describe())
+        check(size <= done.written < size * 3 // 2, f"{command} writes {done.written} bytes for a snapshot of {size}")
+    return "a refused command unpacks its backup once"
+
+
 def read_only_directories(bench, version):
     """A container or a minimal system may have no writable /var/tmp or /tmp."""
     namespaces.require()
@@ -134,5 +145,6 @@ def killed_while_unpacking(bench, version):
 
 def groups():
     return [versions.group("backup-little-space", little_space),
+            versions.group("backup-unpacked-once", unpacked_once),
             versions.group("backup-read-only-directories", read_only_directories),
             versions.group("backup-killed-while-unpacking", killed_while_unpacking)]
