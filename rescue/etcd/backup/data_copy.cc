@@ -62,7 +62,7 @@ bool HasSegments(const FileView& files, const std::string& directory) {
 // A WAL from --wal-dir is saved beside member/, or beside the data directory. The inspection shows
 // whether it belongs to the database.
 std::string FindWal(const FileView& files, const std::string& member) {
-  const std::string own = JoinPath(member, "wal");
+  std::string own = JoinPath(member, "wal");
   if (HasSegments(files, own)) return own;
   std::set<std::string> found;
   for (const std::string& above : {ParentPath(member), ParentPath(ParentPath(member))}) {
@@ -149,9 +149,9 @@ Result<std::shared_ptr<const DataCopy>> OpenDataCopy(const FileView& files, cons
   }
   RETURN_IF_ERROR(AddRepair(repair, *copy));
   // Records that differ from the WAL are a loss, and no obstacle.
-  auto replay = std::exchange(findings.full_replay, {});
+  const auto replay = std::exchange(findings.full_replay, {});
   const Status usable = etcd::VerifyBackend(findings);
-  findings.full_replay = std::move(replay);
+  findings.full_replay = replay;
   if (!usable) {
     return Fail(ErrorKind::kDataDamaged, "snapshot-damaged",
                 "the copy cannot be repaired: " + usable.error().message, "use another backup");
