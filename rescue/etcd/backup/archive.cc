@@ -49,19 +49,21 @@ std::unexpected<Error> Packed(std::string_view shown, std::string_view reason,
               "unpack the file, then restore from the result" + command);
 }
 
-Compression CompressionBySignature(std::string_view start) {
-  for (const auto& [signature, compression] : kSignatures) {
-    if (start.starts_with(signature)) return compression;
-  }
-  return Compression::kNone;
-}
-
 // The oldest tar format has no signature, but every header has an octal checksum.
 bool StartsAsTar(std::string_view start) {
   constexpr std::size_t kHeaderSize = 512;
   return start.size() >= kHeaderSize &&
          (start.substr(257, 5) == "ustar" ||
           (start.find_first_not_of("01234567", 148) == 154 && start[154] == '\0'));
+}
+
+Compression CompressionBySignature(std::string_view start) {
+  // Unlike the other signatures, these letters can begin the first name in a tar file.
+  if (start.starts_with("BZh") && StartsAsTar(start)) return Compression::kNone;
+  for (const auto& [signature, compression] : kSignatures) {
+    if (start.starts_with(signature)) return compression;
+  }
+  return Compression::kNone;
 }
 
 // Some Windows programs separate names with backslashes.
@@ -103,7 +105,7 @@ class ArchiveReader final : public ByteSource {
       return Packed(options_.name, "a name in it is not ASCII, and the locale C.UTF-8 is missing");
     // A tar file only gets warnings about names and attributes.
     if (!has_header || lacks_name || (result == ARCHIVE_WARN && is_zip())) return Fail(LastError());
-    missing_ = static_cast<std::uint64_t>(archive_entry_size(entry));
+    missing_ = is_zip() ? 0 : static_cast<std::uint64_t>(archive_entry_size(entry));
     return entry;
   }
 
@@ -116,7 +118,7 @@ class ArchiveReader final : public ByteSource {
       if (count == 0) break;
       done += static_cast<std::size_t>(count);
     }
-    // A sparse file may end with a hole.
+    // A sparse file in a tar archive may end with a hole.
     const std::size_t filled = std::max(done, std::min<std::size_t>(missing_, into.size()));
     std::ranges::fill(into.subspan(done, filled - done), std::byte{});
     missing_ -= std::min<std::uint64_t>(missing_, filled);
@@ -160,7 +162,9 @@ class ArchiveReader final : public ByteSource {
     if (failure_) return *failure_;
     const char* const text = archive_error_string(get());
     const std::string reason = Printable(text != nullptr ? text : "invalid data", 200);
-    if (reason.starts_with("Unsupported")) return Packed(options_.name, reason).error();
+    // libarchive reads no zstd window above 128 MiB, which `zstd --long=28` and higher write.
+    if (reason.starts_with("Unsupported") || reason.contains("too much memory"))
+      return Packed(options_.name, reason).error();
     return Broken(reason.contains("runcated") ? "object-truncated" : "object-corrupt",
                   options_.name, fmt::format("the file is truncated or corrupt ({})", reason));
   }
@@ -199,16 +203,20 @@ class ArchiveReader final : public ByteSource {
   std::unique_ptr<archive, int (*)(archive*)> archive_{archive_read_new(), archive_read_free};
 };
 
-// Zip has no checksum for an entry's type, so a directory or link with other content is corrupt.
+Error CorruptZip(const std::string& shown) {
+  return Broken("object-corrupt", shown, "the zip archive is corrupt");
+}
+
+// Zip has no checksum for an entry's type. libarchive would skip the content of a special file.
 Result<bool> IsFile(archive_entry* entry, bool is_zip, const std::string& shown) {
   if (archive_entry_is_encrypted(entry) != 0) return Packed(shown, "the archive has a password");
   const auto type = archive_entry_filetype(entry);
   if (!is_zip) return type == AE_IFREG || archive_entry_hardlink(entry) != nullptr;
-  if (type != AE_IFDIR && type != AE_IFLNK) return true;
+  if (type == AE_IFREG) return true;
   const char* const target = archive_entry_symlink(entry);
-  if (type == AE_IFDIR ? archive_entry_size(entry) == 0 : target != nullptr && *target != '\0')
+  if (type == AE_IFLNK ? target != nullptr && *target != '\0' : archive_entry_size(entry) == 0)
     return false;
-  return Fail(Broken("object-corrupt", shown, "the zip archive is corrupt"));
+  return Fail(CorruptZip(shown));
 }
 
 }  // namespace
@@ -228,12 +236,12 @@ Result<Packing> FindPacking(const ReadableFile& file, const std::string& name,
                             std::string_view shown) {
   Packing packing;
   ASSIGN_OR_RETURN(packing.start, ReadExactly(file, 0, std::min(file.size(), kFirstBytes)));
-  if (StartsAsBackend(packing.start)) return packing;
   if (AsText(packing.start).starts_with(kZipMagic)) return Packing{Compression::kZip, true, {}};
-  if (!StartsAsTar(AsText(packing.start))) {
-    packing.compression = CompressionBySignature(AsText(packing.start));
-    if (!packing.is_packed()) packing.compression = CompressionOf(name);
-  }
+  // The signature comes first, because lz4 leaves so much unchanged that it can look like its input.
+  packing.compression = CompressionBySignature(AsText(packing.start));
+  if (!packing.is_packed() && StartsAsBackend(packing.start)) return packing;
+  if (!packing.is_packed() && !StartsAsTar(AsText(packing.start)))
+    packing.compression = CompressionOf(name);
   bool is_decompressed = false;
   if (packing.compression != Compression::kNone) {
     auto start =
@@ -274,6 +282,9 @@ Status ForEachEntry(const ReadableFile& file, const Packing& packing, const std:
   std::uint64_t total = 0;
   for (std::size_t count = 0; count <= kMaxArchiveEntries; ++count) {
     ASSIGN_OR_RETURN(archive_entry* const header, reader.NextEntry());
+    // The file begins with an entry, but libarchive only reads those in the central directory.
+    if (header == nullptr && count == 0 && packing.compression == Compression::kZip)
+      return Fail(CorruptZip(shown));
     if (header == nullptr) return reader.FinishStream();
     const auto size = static_cast<std::uint64_t>(archive_entry_size(header));
     if (size > kMaxArchiveSize - total) return Fail(TooLarge(shown, kMaxArchiveSize));

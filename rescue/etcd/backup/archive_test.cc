@@ -6,6 +6,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/generators/catch_generators.hpp>
+#include <catch2/generators/catch_generators_range.hpp>
 
 #include "rescue/common/base/real_file_system.h"
 #include "rescue/etcd/backup/restore_source.h"
@@ -187,6 +188,25 @@ TEST_CASE("EveryFormatIsReadInEveryCompression") {
   CHECK_FALSE(SnapshotIn(Pack(short_name, ARCHIVE_FORMAT_CPIO_POSIX, ARCHIVE_FILTER_GZIP)));
 }
 
+TEST_CASE("ACompressedFileAndATarFileAreNotMistakenForEachOther") {
+  const Bytes database = CopiedDatabase();
+  const Bytes tar = Tar({{"BZh9.db", database}});
+  CHECK(SnapshotIn(tar) == database);
+  CHECK(SnapshotIn(Deflate(tar, kGzipWindow)) == database);
+
+  // These uncompressed blocks move the entry's octal size to where tar has its checksum.
+  constexpr std::uint32_t kUncompressed = 1U << 31;
+  const ByteView all(tar);
+  Bytes lz4 = ToBytes(AsBytes("\x04\x22\x4D\x18\x60\x70\x73"));
+  for (const ByteView block : {all.first(1), all.subspan(1, 1), all.subspan(2)}) {
+    Put32(lz4, kUncompressed | block.size());
+    Append(lz4, block);
+  }
+  Put32(lz4, 0);
+  REQUIRE(AsText(lz4).find_first_not_of("01234567", 148) == 154);
+  CHECK(SnapshotIn(lz4) == database);
+}
+
 TEST_CASE("AZipFileFromWindowsMayHaveBackslashesAndAnyLetters") {
   const Bytes full = testing::FullContent(testing::SampleHistory(5), 6);
   constexpr unsigned kUtf8Names = 1U << 11;
@@ -202,6 +222,11 @@ TEST_CASE("WhatCannotBeReadIsRefusedWithItsCause") {
   folder.Add("state.db", AsBytes("SQLite format 3 and more"));
   folder.Add("empty.tar.gz", Deflate(Tar({{"README", Bytes(3)}}), kGzipWindow));
   folder.Add("twice", Deflate(Filtered(full, ARCHIVE_FILTER_ZSTD), kGzipWindow));
+  // One byte, in a frame with the window of `zstd --long=31`.
+  folder.Add("long", AsBytes(std::string_view("\x28\xB5\x2F\xFD\x00\xA8\x09\x00\x00x", 10)));
+  Bytes unlisted = Zip("a.db", full);
+  unlisted[AsText(unlisted).rfind("PK\x01\x02")] ^= std::byte{1};
+  folder.Add("unlisted.zip", unlisted);
   Bytes nested = full;
   for (int i = 0; i < 5; ++i) nested = Zip("etcd.zip", nested);
   folder.Add("nested", nested);
@@ -212,6 +237,8 @@ TEST_CASE("WhatCannotBeReadIsRefusedWithItsCause") {
   CHECK(folder.Refusal("state.db").code == "not-etcd");
   CHECK(folder.Refusal("empty.tar.gz").code == "no-backup");
   CHECK(folder.Refusal("twice").message.ends_with("compressed twice"));
+  CHECK(folder.Refusal("long").code == "packed");
+  CHECK(folder.Refusal("unlisted.zip").code == "object-corrupt");
   CHECK(folder.Refusal("nested").message.ends_with("nested too deeply"));
 }
 
@@ -289,6 +316,19 @@ TEST_CASE("AFlippedBitInAnArchiveIsRefusedOrHarmless") {
       CHECK(wrong.empty());
     }
   }
+}
+
+TEST_CASE("AZipEntryWithAnotherFileTypeIsNeverReadAsZeros") {
+  const Bytes database = CopiedDatabase();
+  Bytes zip = Zip(Entries{{"2026-12-21", CopiedDatabase(2)}, {"2026-12-22", database}});
+  // The last entry of the central directory gets a Unix mode, whose highest bits are the type.
+  const std::size_t entry = AsText(zip).rfind("PK\x01\x02");
+  zip[entry + 5] = std::byte{3};
+  const unsigned type = GENERATE(range(0U, 16U));
+  zip[entry + 41] = static_cast<std::byte>(type << 4);
+  const auto read = SnapshotIn(zip);
+  CAPTURE(type);
+  CHECK((read ? *read == database : read.error().code == "object-corrupt"));
 }
 
 TEST_CASE("ZerosMayFollowTheLastGzipMember") {

@@ -14,6 +14,8 @@ from kept_lab import Node, shell
 COMPRESSORS = {"gz": "gzip -1", "xz": "xz -0", "zst": "zstd -q", "bz2": "bzip2 -1", "lz4": "lz4 -q"}
 USAGE, CORRUPT = 2, 6  # exit statuses
 FLIPS = 9  # in each packing
+# A damaged header can state a password, an unknown method or a huge size, as an intact one may.
+BY_HEADER = ("packed", "object-too-large", "no-space")
 
 # Each command writes the file $0. The copy is in var/lib/etcd.
 COMPRESSED_TARS = {"etcd.tar." + ending: f"tar -c var | {program} > $0" for ending, program in COMPRESSORS.items()}
@@ -106,7 +108,7 @@ def flipped_bits(bench, version):
             if done.status == 0:
                 node.check_restored(what, done, state)
                 continue
-            check(done.status == CORRUPT, f"{what}: {done.describe()}")
+            check(done.status == CORRUPT or done.json()["error"]["code"] in BY_HEADER, f"{what}: {done.describe()}")
             check(not os.path.exists(node.data + "/member"), what + " is refused, but there is a member")
             refused += 1
     return f"{refused} of {FLIPS * len(expected)} damaged files are refused, and the others give the right data"
