@@ -61,6 +61,7 @@ Result<std::shared_ptr<UnpackedFiles>> BackupFiles::FindPacked(std::string_view 
   for (auto end = path.find('/'); end != std::string_view::npos; end = path.find('/', end + 1)) {
     const std::string above(path.substr(0, end));
     const auto status = packed ? packed->Stat(above) : stored_.Stat(above);
+    if (!status && IsReadError(status.error())) return Fail(status.error());
     if (!status) break;
     if (status->type != FileType::kRegular) continue;
     if (++nesting > kMaxNesting) {

@@ -476,6 +476,7 @@ TEST_CASE("A backup that cannot be read is never called damaged", "[exhaustive]"
     CHECK(verify(once));
     FaultScript lasting = {.fail_read_at = at, .failing_reads = 3};
     const auto refused = verify(lasting);
+    INFO((refused ? "" : refused.error().message));
     // What only lies beside is not needed.
     CHECK((refused ? refused->revision == 1000 : IsReadError(refused.error())));
   }
