@@ -17,6 +17,7 @@ namespace {
 constexpr std::string_view kScratchName = "the unpacked backup";
 constexpr std::size_t kPieceSize = kMiB;
 constexpr std::size_t kPieces = 8;
+constexpr std::uint64_t kSyncInterval = 32 * kMiB;
 
 // /tmp is often in memory. A container with a read-only root may only have /dev/shm.
 std::string TemporaryDirectory() {
@@ -129,6 +130,13 @@ Result<Digested> ScratchFile::Append(ByteSource& source, bool is_database,
   SnapshotDigest digest;
   EncryptionFinder encryption;
   if (buffer_.bytes().empty()) buffer_ = ReadBuffer(kPieces * kPieceSize);
+  // A file in the data directory has to be synced later, so most of that is done meanwhile.
+  std::future<Status> syncing;
+  const auto finish_sync = [&] { return syncing.valid() ? syncing.get() : Status(); };
+  const auto sync = [fd = fd_.get()]() -> Status {
+    if (::fdatasync(fd) != 0) return FailErrno("sync", kScratchName, errno);
+    return {};
+  };
   BackgroundWriter writer([&](ByteView piece) -> Status {
     if (piece.empty()) return {};
     const std::uint64_t offset = std::exchange(size_, size_ + piece.size());
@@ -140,17 +148,22 @@ Result<Digested> ScratchFile::Append(ByteSource& source, bool is_database,
                                 ? ::ftruncate(fd_.get(), static_cast<off_t>(size_)) == 0
                                 : WriteToAt(fd_.get(), piece, offset);
     if (!is_written) return FailErrno("write", kScratchName, errno);
-    if (is_database && is_in_data_directory_ && size_ % (kPieces * kPieceSize) == 0)
-      (void)::sync_file_range(fd_.get(), 0, 0, SYNC_FILE_RANGE_WRITE);
+    if (!is_database || !is_in_data_directory_ || size_ % kSyncInterval != 0) return {};
+    if (syncing.valid() && syncing.wait_for(std::chrono::seconds(0)) == std::future_status::timeout)
+      return {};
+    RETURN_IF_ERROR(finish_sync());
+    syncing = std::async(sync);
     return {};
   });
   for (std::uint64_t done = 0, number = 0;; ++number) {
     const auto piece = buffer_.bytes().subspan(number % kPieces * kPieceSize, kPieceSize);
     ASSIGN_OR_RETURN(const std::size_t count, source.Read(piece));
     RETURN_IF_ERROR(writer.Add(piece.first(count)));
-    if (count == 0) return Digested{digest.Finish(), encryption.provider()};
+    if (count == 0) break;
     RETURN_IF_ERROR(progress(done += count));
   }
+  RETURN_IF_ERROR(finish_sync());
+  return Digested{digest.Finish(), encryption.provider()};
 }
 
 Result<std::unique_ptr<ReadableFile>> ScratchFile::Open() const {
