@@ -1,5 +1,6 @@
 #include "rescue/repair/session/secret_source.h"
 
+#include "rescue/common/base/text_encoding.h"
 #include "rescue/repair/session/auxiliary_disk.h"
 #include "rescue/unlock/secret/age.h"
 #include "rescue/unlock/secret/tpm_places.h"
