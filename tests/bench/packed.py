@@ -50,7 +50,7 @@ def write_member(etcd, directory, mib):
         f"--quota-backend-bytes={max(2 * mib, 64) * MIB}", "--snapshot-count=100"], os.path.join(directory, "etcd.log"))
     server.start()
     server.wait_ready(60)
-    client, draw, count = EtcdClient(url, timeout=60), random.Random(SEED), 0
+    client, draw, count = EtcdClient(url, timeout=600), random.Random(SEED), 0
     while int(client.status()["dbSize"]) < mib * MIB:
         client.txn([], [{"requestPut": {"key": b64(b"/objects/ns-%d/object-%08d" % (number % 16, number)), "value": b64(value)}}
                         for number, value in enumerate(draw_values(draw), count)])
