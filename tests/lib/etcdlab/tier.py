@@ -153,9 +153,19 @@ def _exit_unless_safe(suite, name):
         sys.exit("LabError: %s" % error)
 
 
+def _take_own_share_of_processors():
+    """Linux divides the processors between sessions first. In a session with other cases, a command
+    that lowers its priority, such as `check`, would wait for minutes."""
+    # Outside of the workshop, nothing would end the case after Ctrl-C. A case that was started by
+    # hand leads its process group, and keeps its terminal.
+    if namespaces.are_available() and os.getpgrp() != os.getpid():
+        os.setsid()
+
+
 def _run_one(options, make_bench, function, name, seed):
     """One case in this process. Exit status; the last line printed is its summary, or the reason."""
     process.clean_up_on_exit()
+    _take_own_share_of_processors()
     if make_bench.alone:
         network.leave_or_exit(options.etcd_rescue)
     bench = make_bench(options, name, seed)
