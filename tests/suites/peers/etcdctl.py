@@ -114,6 +114,8 @@ def every_kind(bench, version):
     etcd = process.Etcd(versions.program(version, "etcd"), [
         "--data-dir=" + data, "--listen-client-urls=%s,%s,https://127.0.0.1:2379" % (plain, own), "--advertise-client-urls=" + own, "--client-cert-auth",
         "--listen-peer-urls=" + peer, "--initial-advertise-peer-urls=" + peer, "--initial-cluster=default=" + peer, "--quota-backend-bytes=%d" % (4 << 20),
+        # Its data directory is moved, so etcd would exit when it looks for files to purge, after 30 seconds.
+        "--max-snapshots=0", "--max-wals=0",
         *("--%s=%s" % (flag, bench.path("pki", os.path.basename(file))) for flag, file in FILES.items()), *process.QUICK_ELECTIONS], data + ".log")
     etcd.start()
     etcd.wait_ready(60)
