@@ -12,6 +12,28 @@
 
 namespace rescue::node::testing {
 
+// Shows files as root would have created them, whoever runs the test.
+class OwnedByRoot final : public FileView {
+ public:
+  explicit OwnedByRoot(std::unique_ptr<FileView> files) : files_(std::move(files)) {}
+
+  Result<std::unique_ptr<ReadableFile>> Open(std::string_view path) const override {
+    return files_->Open(path);
+  }
+  Result<FileStatus> Stat(std::string_view path) const override {
+    ASSIGN_OR_RETURN(FileStatus status, files_->Stat(path));
+    status.attributes.uid = 0;
+    status.attributes.mode &= ~022U;
+    return status;
+  }
+  Result<std::vector<DirectoryEntry>> List(std::string_view path) const override {
+    return files_->List(path);
+  }
+
+ private:
+  std::unique_ptr<FileView> files_;
+};
+
 struct Volume {
   rescue::testing::TemporaryDirectory directory;
   mutable std::unique_ptr<RealFileSystem> files;
@@ -25,7 +47,7 @@ struct Volume {
   }
   std::unique_ptr<FileView> View() const {
     if (!files) files = RealFileSystem::OpenRoot(directory.path().string()).value();
-    return VolumeFiles(*files);
+    return std::make_unique<OwnedByRoot>(VolumeFiles(*files));
   }
   Layout Find() const {
     const auto layout = FindLayout(*View());
