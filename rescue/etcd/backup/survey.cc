@@ -14,6 +14,7 @@ Status SurveyObject(const FileView& files, const Contents& contents, SurveyedObj
   const StoreObject& full = found.object;
   ASSIGN_OR_RETURN(const Full base,
                    FindFull(files, full.path, contents.name ? contents.name(full) : full.path));
+  found.made = base.moment.at;
   JudgeOptions judge;
   judge.progress = [&](std::uint64_t done, std::uint64_t size) {
     // The digest, then perhaps the pages: no more than what is stored.

@@ -14,6 +14,7 @@ struct SurveyedObject {
   std::optional<Error> problem;  // why it cannot be restored
   // Of a full that was read:
   std::optional<SnapshotFile> snapshot;
+  std::int64_t made = 0;  // as in Full::moment
   // Of a delta that was read:
   std::uint64_t events = 0;
   std::uint64_t deletions = 0;

@@ -181,17 +181,18 @@ class Unpacker {
   std::shared_ptr<const ReadableFile> shared_reader_;
 };
 
-// A directory may have hundreds of backups, which are all read.
+// A directory may have hundreds of backups, which are all read. They are kept while they take at
+// most a quarter of the space, which a running etcd may share.
 bool KeepsTooMuch(const UnpackCache& cache) {
-  constexpr std::uint64_t kMaxKeptOnDisk = 2 * kGiB;
-  constexpr std::size_t kMaxKept = 32;
+  constexpr std::size_t kMaxKept = 100;  // Each has a few open files.
   std::uint64_t memory = 0;
   std::uint64_t disk = 0;
   for (const auto& files : cache.recent) {
     memory += files->cached_bytes;
     (cache.place.memory ? memory : disk) += files->bytes;
   }
-  return memory > kStreamCache || disk > kMaxKeptOnDisk || cache.recent.size() > kMaxKept;
+  return memory > kStreamCache || cache.recent.size() > kMaxKept ||
+         (disk > 0 && !ScratchFile::Create(cache.place, 3 * disk, {}));
 }
 
 }  // namespace

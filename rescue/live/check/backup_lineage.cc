@@ -11,26 +11,31 @@ namespace rescue::check {
 namespace {
 
 // Returns each intact snapshot, oldest first, and then the newest one with its deltas.
-std::vector<backup::Source> OpenSources(const session::OpenBackups& backups,
-                                        const report::BackupListing& listing) {
-  std::vector<backup::Source> sources;
-  const auto add = [&](const std::string& path, std::string label, std::uint64_t revision) {
-    auto source = backup::OpenSource(backups.files(), path, std::move(label), {});
-    if (!source) return;
-    if (source->reached() == 0) source->base_revision = revision;
-    sources.push_back(*std::move(source));
+std::vector<session::ListedBackup> ListIntact(const session::OpenBackups& backups,
+                                              const report::BackupListing& listing) {
+  std::vector<session::ListedBackup> intact;
+  const auto add = [&](const std::string& path, session::ListedBackup listed) {
+    listed.label = backup::NameBelow(backups.label(), backups.path(), path);
+    listed.open = [&backups, path, label = listed.label, revision = listed.revision] {
+      auto source = backup::OpenSource(backups.files(), path, label, {});
+      if (source && source->reached() == 0) source->base_revision = revision;
+      return source;
+    };
+    intact.push_back(std::move(listed));
   };
   if (listing.survey) {
     for (const backup::SurveyedObject& it : listing.survey->objects) {
       if (it.problem || !it.snapshot) continue;
-      add(it.object.path, backup::NameBelow(backups.label(), backups.path(), it.object.path),
-          it.snapshot->revision);
+      const bool is_packed = it.object.is_slow_to_open() && !it.object.is_copy;
+      add(it.object.path, {.made = it.made,
+                           .revision = it.snapshot->revision,
+                           .packed_size = is_packed ? it.object.size : 0});
     }
   }
   if (listing.newest.revision != 0 && (!listing.survey || !listing.survey->chain->deltas.empty())) {
-    add(backups.path(), backups.label(), listing.newest.revision);
+    add(backups.path(), {.made = listing.newest.at, .revision = listing.newest.revision});
   }
-  return sources;
+  return intact;
 }
 
 Prose LeadToWitness(const datadir::Target& target, const session::BackupOptions& options,
@@ -55,24 +60,26 @@ BackupHistory CheckLineage(const datadir::Target& target, const observe::Observe
                            const report::BackupListing& listing, Readiness& readiness) {
   const causes::Observations& seen = observed.observations;
   if (seen.data.corruption.any()) return {};
-  std::vector<backup::Source> sources = OpenSources(backups, listing);
+  const std::vector<session::ListedBackup> intact = ListIntact(backups, listing);
   // The member is read after the backups, because a backup job may have run meanwhile.
   const auto findings = etcd::Inspect(
       *target.data, {.check_backend = false, .progress = {}, .earlier = &*observed.findings});
   if (!findings) return {};
   const std::vector<std::string> doubtful =
-      session::FindDoubtfulBackups(*target.data, *findings, sources);
+      session::FindDoubtfulBackups(*target.data, *findings, intact);
   etcd::Copy member = observe::SummarizeData(target, *findings);
   member.damage.clear();  // What a running etcd writes while it is read resembles damage.
   member.serves = observed.diagnosis.serves;
 
   BackupHistory history;
   for (const std::string& label : doubtful) {
-    backup::Source& source = *std::ranges::find(sources, label, &backup::Source::label);
-    source.moment.keys = backup::ReadKeys(source);
-    const auto parting = backup::CompareWithBackup(*target.data, *findings, source);
+    auto source = std::ranges::find(intact, label, &session::ListedBackup::label)->open();
+    if (!source) continue;
+    source->moment.keys = backup::ReadKeys(*source);
+    const auto parting = backup::CompareWithBackup(*target.data, *findings, *source);
     if (!parting || !*parting) continue;
-    const etcd::LineageVerdict verdict = session::JudgeBackup(member, *findings, source, **parting);
+    const etcd::LineageVerdict verdict =
+        session::JudgeBackup(member, *findings, *source, **parting);
     const std::string text = fmt::format("{}. {}", etcd::Describe(verdict, readiness.member),
                                          etcd::DescribeWitness(**parting, Printable(label, 400)));
     if (verdict.has_lost_data() || verdict.is_in_doubt()) {
@@ -87,12 +94,12 @@ BackupHistory CheckLineage(const datadir::Target& target, const observe::Observe
   }
   const bool is_mixed = listing.obstacle && listing.obstacle->code == "several-clusters";
   if (!is_mixed || history.is_member_suspect || history.has_stranger) return history;
-  for (const backup::Source& source : sources | std::views::reverse) {
-    if (source.label == backups.label() || source.reached() > member.revision ||
-        !session::IsContinued(*target.data, *findings, source)) {
+  for (const session::ListedBackup& it : intact | std::views::reverse) {
+    if (it.label == backups.label() || it.revision > member.revision ||
+        !session::IsContinued(*target.data, *findings, it)) {
       continue;
     }
-    history.newest_own = source.label;
+    history.newest_own = it.label;
     break;
   }
   return history;

@@ -26,7 +26,7 @@ Result<StoreEnd> FindStoreEnd(const Request& request, const InitializeRequest& w
   if (wanted.lacks_local_store) {
     return StoreEnd{{}, fmt::format("the store {} does not exist yet", options.from)};
   }
-  ASSIGN_OR_RETURN(auto backups, OpenBackups::Open(options, request.live));
+  ASSIGN_OR_RETURN(auto backups, OpenBackups::Open(options, request.live, request.unpacked));
   auto listing = ListBackups(backups, verifies, [&](std::uint64_t done, std::uint64_t total) {
     observer.Progress(session::Stage::kLook, done, total);
   });
@@ -68,7 +68,8 @@ Result<std::optional<etcd::WayOut>> FindBetterRepair(Request request, const Stor
     if (store.listing.newest.revision == 0) {
       ASSIGN_OR_RETURN(ways, session::FindWaysOut(target, &member, {}));
     } else {
-      ASSIGN_OR_RETURN(const auto backups, OpenBackups::Open(options, request.live));
+      ASSIGN_OR_RETURN(const auto backups,
+                       OpenBackups::Open(options, request.live, request.unpacked));
       session::BackupListing listing = store.listing;
       ASSIGN_OR_RETURN(ways, session::FindWaysOut(target, &member, backups, listing));
       if (IsBehindUnreadBackup(*target.data, member, store.listing, ways)) ways.clear();
@@ -145,7 +146,7 @@ Result<std::optional<etcd::WayOut>> ChooseRepair(const Request& request, const V
 // Returns the voters that the backup lists beside this member, if it lists this member.
 Result<MemberList> OtherVotersInBackup(const Request& request, const session::MemberClues& clues) {
   const session::BackupOptions& options = request.change.source.backup();
-  ASSIGN_OR_RETURN(const auto backups, OpenBackups::Open(options, request.live));
+  ASSIGN_OR_RETURN(const auto backups, OpenBackups::Open(options, request.live, request.unpacked));
   ASSIGN_OR_RETURN(const auto source, backup::OpenSource(backups.files(), backups.path(),
                                                          options.from, options.content));
   MemberList members = session::MembersOfBackup(source);

@@ -4,6 +4,7 @@
 
 #include "rescue/programs/toolbox/etcdbrctl_options.h"
 #include "rescue/programs/toolbox/look.h"
+#include "rescue/repair/session/open_backups.h"
 
 namespace rescue::cli {
 namespace {
@@ -56,7 +57,8 @@ struct InitializeCommand {
       wanted.may_write = yes;
       RETURN_IF_ERROR(etcdbrctl.Translate(words.request.change, wanted));
       if (words.request.change.source.is_own_data()) RETURN_IF_ERROR(RefuseOptionsForBackup());
-      ASSIGN_OR_RETURN(const auto request, MakeRequest(words));
+      ASSIGN_OR_RETURN(auto request, MakeRequest(words));
+      request.unpacked = session::NewUnpackCache();
       unattended::Initialized done;
       Status status = unattended::Initialize(request, wanted, looking.observer, done);
       looking.outcomes.front() = done.validation;

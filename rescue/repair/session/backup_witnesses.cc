@@ -11,13 +11,9 @@ constexpr std::size_t kMaxHistories = 4;
 // that are known raise a doubt.
 constexpr std::uint64_t kMaxUnpackedBytes = 256 * kMiB;
 
-struct Candidate {
-  const backup::Source* source;
-  std::uint64_t revision;
-};
-
 // `match` is given the backup's database.
-Result<etcd::KeyMatch> MatchWith(const backup::Source& source, const auto& match) {
+Result<etcd::KeyMatch> MatchWith(const ListedBackup& listed, const auto& match) {
+  ASSIGN_OR_RETURN(const backup::Source source, listed.open());
   ASSIGN_OR_RETURN(const auto file, backup::OpenPlainBase(source));
   ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(*file));
   return match(database);
@@ -27,28 +23,18 @@ bool IsOneHistory(const Result<etcd::KeyMatch>& match) {
   return match && etcd::RelationOf(*match) == etcd::Relation::kOneHistory;
 }
 
-bool AreOfOneHistory(const backup::Source& one, const backup::Source& other) {
+bool AreOfOneHistory(const ListedBackup& one, const ListedBackup& other) {
   return IsOneHistory(MatchWith(one, [&](const bolt::Database& ours) {
     return MatchWith(
         other, [&](const bolt::Database& theirs) { return backup::MatchSnapshots(ours, theirs); });
   }));
 }
 
-// Returns them oldest first.
-std::vector<Candidate> ListCandidates(const etcd::Findings& member,
-                                      std::span<const backup::Source> backups) {
+void RemoveLeftovers(const etcd::Findings& member, std::vector<ListedBackup>& backups) {
+  if (!member.backend || member.backend->revision() <= 1) return;
   const std::int64_t oldest =
       member.last_written - std::chrono::seconds(etcd::kLeftoverAge).count();
-  const bool is_empty = !member.backend || member.backend->revision() <= 1;
-  std::vector<Candidate> candidates;
-  for (const backup::Source& source : backups) {
-    if (is_empty || source.moment.at <= 0 || source.moment.at >= oldest) {
-      candidates.push_back({&source, source.reached()});
-    }
-  }
-  std::ranges::stable_sort(candidates, {},
-                           [](const Candidate& it) { return it.source->moment.at; });
-  return candidates;
+  std::erase_if(backups, [&](const ListedBackup& it) { return it.made > 0 && it.made < oldest; });
 }
 
 etcd::Tie FindTie(const etcd::Copy& member, const etcd::Findings& findings,
@@ -70,46 +56,52 @@ etcd::Tie FindTie(const etcd::Copy& member, const etcd::Findings& findings,
 
 }  // namespace
 
-bool IsContinued(const FileView& data, const etcd::Findings& member, const backup::Source& source) {
-  return IsOneHistory(MatchWith(source, [&](const bolt::Database& snapshot) {
+ListedBackup ListSource(const backup::Source& source) {
+  return {source.label, source.moment.at, source.reached(),
+          source.base.is_stream ? source.base_size : 0, [source] { return source; }};
+}
+
+bool IsContinued(const FileView& data, const etcd::Findings& member, const ListedBackup& listed) {
+  return IsOneHistory(MatchWith(listed, [&](const bolt::Database& snapshot) {
     return backup::MatchMember(data, member.backend_path, snapshot);
   }));
 }
 
 std::vector<std::string> FindDoubtfulBackups(const FileView& data, const etcd::Findings& member,
-                                             std::span<const backup::Source> backups) {
+                                             std::vector<ListedBackup> backups) {
   const std::uint64_t revision = member.backend ? member.backend->revision() : 0;
   std::uint64_t unpacked = 0;
-  const auto may_read = [&](const backup::Source& source) {
-    if (!source.base.is_stream) return true;
-    return std::exchange(unpacked, unpacked + source.base_size) <= kMaxUnpackedBytes;
+  const auto may_read = [&](const ListedBackup& listed) {
+    return listed.packed_size == 0 ||
+           std::exchange(unpacked, unpacked + listed.packed_size) <= kMaxUnpackedBytes;
   };
-  std::vector<Candidate> candidates = ListCandidates(member, backups);
-  std::vector<Candidate> doubtful;
-  for (auto it = candidates.begin(); it != candidates.end(); ++it) {
-    const bool is_read = may_read(*it->source);
-    if (is_read && it->revision == 0) it->revision = backup::RevisionOf(*it->source).value_or(0);
-    const bool has_later_with_less = std::any_of(it + 1, candidates.end(), [&](const auto& later) {
+  RemoveLeftovers(member, backups);
+  std::ranges::stable_sort(backups, {}, &ListedBackup::made);
+  std::vector<ListedBackup> doubtful;
+  for (auto it = backups.begin(); it != backups.end(); ++it) {
+    const bool is_read = may_read(*it);
+    if (is_read && it->revision == 0)
+      it->revision = compat::AndThen(it->open(), backup::RevisionOf).value_or(0);
+    const bool has_later_with_less = std::any_of(it + 1, backups.end(), [&](const auto& later) {
       return later.revision != 0 && later.revision < it->revision;
     });
     // A bump puts the member's later writes beyond the records that a quick look compares.
     const bool is_before_bump =
         it->revision != 0 && it->revision / etcd::kRevisionUnit < revision / etcd::kRevisionUnit;
     if (it->revision > revision || has_later_with_less || is_before_bump ||
-        (is_read && member.backend && !IsContinued(data, member, *it->source))) {
+        (is_read && member.backend && !IsContinued(data, member, *it))) {
       doubtful.push_back(*it);
     }
   }
 
   std::ranges::reverse(doubtful);
-  std::ranges::stable_sort(doubtful, std::greater(), &Candidate::revision);
+  std::ranges::stable_sort(doubtful, std::greater(), &ListedBackup::revision);
   std::vector<std::string> labels;
   for (unpacked = 0; !doubtful.empty() && labels.size() < kMaxHistories;) {
-    const backup::Source& furthest = *doubtful.front().source;
+    const ListedBackup furthest = doubtful.front();
     labels.push_back(furthest.label);
-    std::erase_if(doubtful, [&](const Candidate& other) {
-      return other.source == &furthest ||
-             (may_read(*other.source) && AreOfOneHistory(furthest, *other.source));
+    std::erase_if(doubtful, [&](const ListedBackup& other) {
+      return other.label == furthest.label || (may_read(other) && AreOfOneHistory(furthest, other));
     });
   }
   return labels;

@@ -244,9 +244,9 @@ Result<std::vector<etcd::WayOut>> FindWays(const datadir::Target& target, const 
       const Status added = finder.AddMember(name, *member);
       if (!added && sources.refuse) sources.refuse(Source::Merge(name), added.error());
     }
-    const std::vector<std::string> doubtful = backups.size() > 1
-                                                  ? FindDoubtfulBackups(*target.data, *old, backups)
-                                                  : std::vector<std::string>();
+    std::vector<ListedBackup> listed;
+    if (backups.size() > 1) std::ranges::transform(backups, std::back_inserter(listed), ListSource);
+    const auto doubtful = FindDoubtfulBackups(*target.data, *old, std::move(listed));
     for (std::size_t usable = 0; next != backups.end(); ++next) {
       const bool is_needed = usable < kMaxComparedBackups && (usable == 0 || finder.is_lossy()) &&
                              next - backups.begin() < std::ptrdiff_t{backup::kMaxSnapshotsTried};

@@ -226,6 +226,7 @@ Result<OpenBackups> OpenBackups::Open(const BackupOptions& options, const LiveNo
   open.label_ = from;
   RETURN_IF_ERROR(std::holds_alternative<InStore>(place) ? open.OpenStore(options, live)
                                                          : open.OpenLocal(place));
+  if (!cache) cache = NewUnpackCache();
   cache->wanted = open.path_;
   open.files_ = std::make_unique<backup::BackupFiles>(*open.stored_, std::move(cache));
   const auto status = open.files_->Stat(open.path_);

@@ -48,9 +48,9 @@ std::shared_ptr<backup::UnpackCache> NewUnpackCache(bool is_on_volume = false);
 class OpenBackups {
  public:
   // Errors: kUsage "not-found", "no-backup-disk"; those of disk::ExamineDisk, of mounting and of
-  // store::RemoteFiles. `live` is as in Request.
+  // store::RemoteFiles. `live` and `cache` are as in Request.
   static Result<OpenBackups> Open(const BackupOptions& options, const LiveNode* live,
-                                  std::shared_ptr<backup::UnpackCache> cache = NewUnpackCache());
+                                  std::shared_ptr<backup::UnpackCache> cache = nullptr);
   ~OpenBackups();
   OpenBackups(OpenBackups&& other) noexcept;
   OpenBackups& operator=(OpenBackups&& other) = delete;

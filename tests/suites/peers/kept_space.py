@@ -16,6 +16,7 @@ from kept_lab import Node, mount_memory, shell
 MIB = 1 << 20
 DATABASE_MIB = 70  # above the 64 MiB from which a gzip file may be unpacked
 ATTEMPTS = 5
+ARCHIVES = 40
 
 
 def save_large_snapshot(bench, version):
@@ -84,6 +85,36 @@ def unpacked_once(bench, version):
     return "a refused command unpacks its backup once"
 
 
+def nightly_archives(bench, version):
+    """`check` verifies each archive, and then compares several of them with the member."""
+    namespaces.require()
+    node = Node(bench, version, is_aged=False)
+    state = node.kill_with_writes_in_wal()
+    # Some versions of etcd preallocate 16 MiB for the database, which would only slow this test down.
+    os.truncate(node.copy("copy") + "/member/snap/db", MIB)
+    shell("mkdir nightly; tar -c copy | gzip -1 > etcd.tgz")
+    for number in range(ARCHIVES):
+        os.link("etcd.tgz", f"nightly/etcd-{number}.tgz")
+    node.start()
+    scratch = bench.path("scratch")
+
+    def count_writes(source):
+        done = node.run("check", source, "--json", variables={"TMPDIR": scratch})
+        found = done.json().get("check", {})
+        check(found.get("backup_revision") == state.revision, f"{source}: {done.describe()}")
+        check(all(concern["topic"] != "backup" for concern in found["concerns"]), f"{source}: {found['concerns']}")
+        return done.written
+
+    mount_memory(scratch, 512 * MIB)
+    one = count_writes("etcd.tgz")
+    check(one > MIB, f"unpacking has written only {one} bytes")
+    every = count_writes("nightly")
+    check(every < (ARCHIVES + 1) * one, f"{ARCHIVES} archives are unpacked {every // one} times")
+    mount_memory(scratch, 6 * one)
+    count_writes("nightly")
+    return f"each of {ARCHIVES} archives is unpacked once, and they need not fit at the same time"
+
+
 def read_only_directories(bench, version):
     """A container or a minimal system may have no writable /var/tmp or /tmp."""
     namespaces.require()
@@ -146,5 +177,6 @@ def killed_while_unpacking(bench, version):
 def groups():
     return [versions.group("backup-little-space", little_space),
             versions.group("backup-unpacked-once", unpacked_once),
+            versions.group("backup-nightly-archives", nightly_archives),
             versions.group("backup-read-only-directories", read_only_directories),
             versions.group("backup-killed-while-unpacking", killed_while_unpacking)]
