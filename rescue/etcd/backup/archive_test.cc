@@ -291,6 +291,19 @@ TEST_CASE("WithoutRoomOnlyGzipIsReadAndTheRefusalHasTheWholeSize") {
   CHECK(refusal.message.ends_with(FormatSize(2 * full.size() * 10 / 9) + " needed"));
 }
 
+TEST_CASE("AGzipFileThatIsReadInPlaceIsHashedInItsFirstPass") {
+  Bytes full = testing::FullContent(testing::SampleHistory(20), 21);
+  const bool is_intact = GENERATE(true, false);
+  if (!is_intact) full.back() ^= std::byte{1};
+  const Lying folder;
+  folder.Add("a.gz", Deflate(full, kGzipWindow));
+  const auto files = testing::OpenBackupFiles(folder.directory.path().string()).value();
+  const auto file = OpenFull(*files, "a.gz").value();
+  REQUIRE(KnownDigest(*file) != nullptr);
+  CHECK(JudgeSnapshot(*file).value().verdict ==
+        (is_intact ? Verdict::kTrailerMatches : Verdict::kTrailerDiffers));
+}
+
 TEST_CASE("AFlippedBitInAnArchiveIsRefusedOrHarmless") {
   const Bytes database = CopiedDatabase();
   const Entries one = {{"db", database}, {"notes", Bytes(700)}};

@@ -3,8 +3,6 @@
 #include <condition_variable>
 #include <future>
 
-#include "rescue/etcd/backup/encryption_finder.h"
-
 namespace rescue::backup {
 namespace {
 
@@ -19,7 +17,8 @@ constexpr std::uint64_t kAheadOfHash = 32 * kMiB;
 // short-lived threads on the core that has started them.
 class TrailingHash {
  public:
-  TrailingHash(const FileView& files, const std::string& path) : files_(files), path_(path) {}
+  TrailingHash(const FileView& files, const std::string& path, std::optional<std::uint64_t> size)
+      : files_(files), path_(path), digest_(size) {}
   TrailingHash(const TrailingHash&) = delete;
   TrailingHash& operator=(const TrailingHash&) = delete;
   ~TrailingHash() { Publish(kEnd); }
@@ -43,7 +42,7 @@ class TrailingHash {
     if (thread_.valid()) thread_.get();
     ASSIGN_OR_RETURN(const auto copy, files_.Open(path_));
     RETURN_IF_ERROR(HashUpTo(*copy, size));
-    return Digested{digest_.Finish(), encryption_.provider()};
+    return digest_.Finish();
   }
 
  private:
@@ -75,7 +74,6 @@ class TrailingHash {
                                 hashed_ + got, end));
       }
       digest_.Update(piece);
-      encryption_.Look(piece);
       hashed_ += got;
     }
     return {};
@@ -84,7 +82,6 @@ class TrailingHash {
   const FileView& files_;
   const std::string& path_;
   SnapshotDigest digest_;
-  EncryptionFinder encryption_;
   ReadBuffer buffer_{kPiece};
   std::atomic<std::uint64_t> hashed_ = 0;
   std::mutex mutex_;
@@ -97,9 +94,10 @@ class TrailingHash {
 using NextPiece =
     std::function<Result<std::size_t>(std::uint64_t offset, std::span<std::byte> buffer)>;
 
-Result<Digested> CopyPieces(const NextPiece& next, FileSystem& files, const std::string& path,
+Result<Digested> CopyPieces(const NextPiece& next, std::optional<std::uint64_t> size,
+                            FileSystem& files, const std::string& path,
                             const std::function<void(std::uint64_t)>& progress) {
-  TrailingHash hash(files, path);
+  TrailingHash hash(files, path, size);
   ReadBuffer buffer(kPiece);
   std::uint64_t done = 0;
   std::uint64_t started = 0;
@@ -125,7 +123,7 @@ Result<Digested> CopyHashed(ByteSource& source, FileSystem& files, const std::st
     RETURN_IF_ERROR(files.WriteAt(path, offset, buffer.first(got)));
     return got;
   };
-  return CopyPieces(next, files, path, progress);
+  return CopyPieces(next, std::nullopt, files, path, progress);
 }
 
 Result<Digested> CopyFileHashed(const ReadableFile& source, FileSystem& files,
@@ -139,7 +137,7 @@ Result<Digested> CopyFileHashed(const ReadableFile& source, FileSystem& files,
     RETURN_IF_ERROR(files.WriteAt(path, offset + copied, rest.first(read)));
     return copied + read;
   };
-  return CopyPieces(next, files, path, progress);
+  return CopyPieces(next, source.size(), files, path, progress);
 }
 
 }  // namespace rescue::backup

@@ -5,6 +5,7 @@
 
 #include "rescue/common/base/real_file_system.h"
 #include "rescue/etcd/backup/snapshot_file.h"
+#include "rescue/etcd/mvcc/keyspace.h"
 #include "tests/support/fixtures.h"
 #include "tests/support/memory_file_system.h"
 
@@ -34,7 +35,10 @@ struct Folder {
 
 void CheckDigests(const Digested& copied, ByteView content) {
   CHECK(copied.size == content.size());
-  if (content.size() < kSha256Size) return;
+  if (!etcd::HasSnapshotTrailer(content.size())) {
+    CHECK(copied.without_last != copied.last);
+    return;
+  }
   CHECK(copied.without_last == Sha256(content.first(content.size() - kSha256Size)));
   CHECK(ToBytes(copied.last) == ToBytes(content.last(kSha256Size)));
 }
@@ -42,7 +46,8 @@ void CheckDigests(const Digested& copied, ByteView content) {
 TEST_CASE("CopiesOfEverySizeAreWholeAndHaveTheirDigests") {
   for (const std::uint64_t size :
        {std::uint64_t{0}, std::uint64_t{1}, std::uint64_t{31}, std::uint64_t{32}, std::uint64_t{33},
-        std::uint64_t{4096}, 4 * kMiBytes, 4 * kMiBytes + 5, 9 * kMiBytes + 32}) {
+        std::uint64_t{4096}, std::uint64_t{4096 + 32}, 4 * kMiBytes, 4 * kMiBytes + 5,
+        4 * kMiBytes + 32, 9 * kMiBytes + 32}) {
     INFO(size);
     const Bytes content = Content(size);
     const Folder folder;
@@ -69,15 +74,27 @@ TEST_CASE("CopiesOfEverySizeAreWholeAndHaveTheirDigests") {
 TEST_CASE("TheDigestIsThatOfTheCopy") {
   // The kernel copies what the file holds, also when it has become shorter since it was opened.
   const Folder folder;
-  folder.Add("source", Content(6 * kMiBytes));
+  folder.Add("source", Content(6 * kMiBytes + 32));
   folder.Add("copy", {});
   const auto source = folder.files->Open("source").value();
-  const Bytes shorter = Content(5 * kMiBytes + 7);
+  const Bytes shorter = Content(5 * kMiBytes + 32);
   folder.Add("source", shorter);
   const auto copied = CopyFileHashed(*source, *folder.files, "copy");
   REQUIRE(copied);
   CheckDigests(*copied, shorter);
   CHECK(rescue::testing::ReadFileBytes(folder.directory.path() / "copy") == shorter);
+}
+
+TEST_CASE("AFileThatGetsAChecksumAfterItWasOpenedIsNotTakenAsVerified") {
+  const Folder folder;
+  folder.Add("source", Content(4096));
+  folder.Add("copy", {});
+  const auto source = folder.files->Open("source").value();
+  folder.Add("source", Bytes(4096 + 32));
+  const auto copied = CopyFileHashed(*source, *folder.files, "copy");
+  REQUIRE(copied);
+  CHECK(copied->size == 4096 + 32);
+  CHECK(copied->without_last != copied->last);
 }
 
 TEST_CASE("WhatTheKernelCannotCopyIsLeftToTheCaller") {

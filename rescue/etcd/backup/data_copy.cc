@@ -158,9 +158,11 @@ Result<std::shared_ptr<const DataCopy>> OpenDataCopy(const FileView& files, cons
   }
 
   const etcd::CarriedTail tail = etcd::FindTail(findings, {});
-  if (tail.entries > 0 && findings.tail.may_write > 0)
-    copy->keys = etcd::ReadKeysAndHash(copy->data(), findings, {.through = tail.through}).keys;
-  copy->revision = copy->keys ? copy->keys->revision : findings.backend->revision();
+  if (tail.entries > 0 && findings.tail.may_write > 0) {
+    copy->keys = {etcd::ReadKeysAndHash(copy->data(), findings, {.through = tail.through}).keys,
+                  tail.through};
+  }
+  copy->revision = copy->keys.index ? copy->keys.index->revision : findings.backend->revision();
   if (!findings.recovery.is_lossless() || findings.ChangedRevisions() > 0) {
     copy->damage = findings.recovery.cause.empty() ? "its database and its WAL differ"
                                                    : findings.recovery.cause;

@@ -1,19 +1,18 @@
 // A copy of a member's data directory as a backup. It is read like a survivor, and repaired in memory.
 #pragma once
 
-#include "rescue/etcd/compare/key_index.h"
 #include "rescue/etcd/inspect/findings.h"
-#include "rescue/etcd/plan/facts.h"
+#include "rescue/etcd/plan/promise.h"
 
 namespace rescue::backup {
 
 struct DataCopy {
   // The copy as a data directory, and then with each repair on top of the view before.
   std::vector<std::unique_ptr<FileView>> views;
-  etcd::Findings findings;                     // of data(), whose database is member/snap/db
-  std::shared_ptr<const etcd::KeyIndex> keys;  // Read only if the WAL adds writes.
-  std::uint64_t revision = 0;                  // with those writes
-  std::string damage;                          // why older writes are missing; empty if none are
+  etcd::Findings findings;     // of data(), whose database is member/snap/db
+  etcd::KnownKeys keys;        // Read only if the WAL adds writes.
+  std::uint64_t revision = 0;  // with those writes
+  std::string damage;          // why older writes are missing; empty if none are
 
   const FileView& data() const { return *views.back(); }
   bool is_repaired() const { return views.size() > 1; }

@@ -5,7 +5,7 @@ namespace {
 
 constexpr std::string_view kEncrypted = "k8s:enc:";
 // A pass over all takes a tenth of the copy's time. Where there are many pages there are many
-// Secrets: the first of these pieces are looked at, and then one of sixteen.
+// Secrets: the first 32 MiB are searched, and then one MiB in sixteen.
 constexpr std::size_t kAlways = 32;
 constexpr std::size_t kOneOf = 16;
 
@@ -24,7 +24,7 @@ bool StartsValue(std::string_view before) {
 }  // namespace
 
 void EncryptionFinder::Look(ByteView piece) {
-  const std::size_t number = pieces_++;
+  const std::size_t number = std::exchange(bytes_, bytes_ + piece.size()) / kMiB;
   if (!provider_.empty() || (number >= kAlways && number % kOneOf != 0)) return;
   const std::string_view text = AsText(piece);
   for (std::size_t at = 0; at < text.size(); at += kEncrypted.size()) {

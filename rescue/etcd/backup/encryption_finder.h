@@ -9,7 +9,7 @@
 
 namespace rescue::backup {
 
-// Looks at a backend's pages as they stream by, in pieces of about 1 MiB.
+// Looks at a backend's pages as they stream by, in large pieces.
 class EncryptionFinder {
  public:
   void Look(ByteView piece);
@@ -17,7 +17,7 @@ class EncryptionFinder {
   const std::string& provider() const { return provider_; }
 
  private:
-  std::size_t pieces_ = 0;
+  std::size_t bytes_ = 0;
   std::string provider_;
 };
 

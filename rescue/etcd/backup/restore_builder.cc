@@ -226,7 +226,8 @@ Status RestoreBuilder::MakeMember(FileSystem& member, const FileView& both) {
   promised.bump = {built_.revision, built_.revision + plan_.options.bump()};
   if (source_.base.copy) promised.bump = made.plan.state.bump;
   if (plan_.carries_log || plan_.copy || !source_.moment.keys) {
-    RETURN_IF_ERROR(etcd::PromiseKeys(both, findings, made.plan, promised));
+    const etcd::KnownKeys known = plan_.copy ? source_.base.copy->keys : etcd::KnownKeys();
+    RETURN_IF_ERROR(etcd::PromiseKeys(both, findings, made.plan, promised, known));
   }
   if (source_.base.copy && promised.keys.empty() && !is_linked_) {
     if (auto keys = etcd::ReadKeysAndHash(both, findings, {.through = 0}).keys)
@@ -271,7 +272,8 @@ Status RestoreBuilder::CheckMember(FileSystem& data, const std::string& place) {
 std::unique_ptr<ReadableFile> OpenIfLinkable(const Source& source, const RestorePlan& restore) {
   if (!source.deltas.empty() || restore.options.compact || source.in_store) return nullptr;
   auto file = OpenPlainBase(source);
-  return file && KnownDigest(**file) != nullptr ? *std::move(file) : nullptr;
+  const bool is_unpacked = file && KnownDigest(**file) != nullptr && (*file)->descriptor() >= 0;
+  return is_unpacked ? *std::move(file) : nullptr;
 }
 
 Status RehearseMember(const FileView& data, const Source& source, const RestorePlan& restore) {

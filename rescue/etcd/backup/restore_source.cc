@@ -29,7 +29,7 @@ Status SetBase(const std::string& path, Source& source) {
   if (base.is_stream) return {};
   if (base.copy) {
     source.base_revision = base.copy->revision;
-    source.moment.keys = base.copy->keys;
+    source.moment.keys = base.copy->keys.index;
     source.moment.renewed = base.copy->findings.last_renewed;
     if (source.deltas.empty()) return {};
     return Fail(ErrorKind::kUsage, "several-stores",

@@ -9,7 +9,6 @@
 #include <future>
 
 #include "rescue/common/base/real_file.h"
-#include "rescue/etcd/backup/encryption_finder.h"
 
 namespace rescue::backup {
 namespace {
@@ -125,10 +124,10 @@ bool ScratchFile::HasRoom(std::uint64_t size) const {
   return size <= free - free / 10;
 }
 
-Result<Digested> ScratchFile::Append(ByteSource& source, bool is_database,
+Result<Digested> ScratchFile::Append(ByteSource& source, std::optional<std::uint64_t> size,
+                                     bool is_database,
                                      const std::function<Status(std::uint64_t)>& progress) {
-  SnapshotDigest digest;
-  EncryptionFinder encryption;
+  SnapshotDigest digest(size);
   if (buffer_.bytes().empty()) buffer_ = ReadBuffer(kPieces * kPieceSize);
   // A file in the data directory has to be synced later, so most of that is done meanwhile.
   std::future<Status> syncing;
@@ -140,10 +139,7 @@ Result<Digested> ScratchFile::Append(ByteSource& source, bool is_database,
   BackgroundWriter writer([&](ByteView piece) -> Status {
     if (piece.empty()) return {};
     const std::uint64_t offset = std::exchange(size_, size_ + piece.size());
-    if (is_database) {
-      digest.Update(piece);
-      encryption.Look(piece);
-    }
+    if (is_database) digest.Update(piece);
     const bool is_written = !is_database && IsZero(piece)
                                 ? ::ftruncate(fd_.get(), static_cast<off_t>(size_)) == 0
                                 : WriteToAt(fd_.get(), piece, offset);
@@ -163,7 +159,7 @@ Result<Digested> ScratchFile::Append(ByteSource& source, bool is_database,
     RETURN_IF_ERROR(progress(done += count));
   }
   RETURN_IF_ERROR(finish_sync());
-  return Digested{digest.Finish(), encryption.provider()};
+  return digest.Finish();
 }
 
 Result<std::unique_ptr<ReadableFile>> ScratchFile::Open() const {

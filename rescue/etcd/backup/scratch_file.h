@@ -25,9 +25,10 @@ class ScratchFile {
   // A tenth of the free space is left to others, because a running etcd may use the same disk.
   bool HasRoom(std::uint64_t size) const;
 
-  // Appends the rest of `source`. Only a database is hashed. In anything else,
-  // such as a WAL segment, zeros become a hole. `progress` can end it with an error.
-  Result<Digested> Append(ByteSource& source, bool is_database,
+  // Appends the rest of `source`, which has `size` bytes if that is known. Only a database is
+  // hashed. In anything else, such as a WAL segment, zeros become a hole. `progress` can end it with
+  // an error.
+  Result<Digested> Append(ByteSource& source, std::optional<std::uint64_t> size, bool is_database,
                           const std::function<Status(std::uint64_t)>& progress);
   Result<std::unique_ptr<ReadableFile>> Open() const;
   std::uint64_t size() const { return size_; }

@@ -15,12 +15,13 @@ class Seekable final : public ReadableFile {
       : stored_(std::move(stored)), most_blocks_(std::max<std::uint64_t>(cache / kBlock, 1)) {}
 
   // One pass over everything: size and marks.
-  Status Index(OpenOptions options) {
+  Status Index(OpenOptions options, const std::function<void(ByteView)>& look) {
     const auto source = OpenObject(*stored_, std::move(options));
     marks_[0] = source->Clone();
     for (;;) {
       ASSIGN_OR_RETURN(Bytes block, source->ReadUpTo(kBlock));
       size_ += block.size();
+      if (look) look(block);
       const bool at_end = block.size() < kBlock;
       if (!block.empty()) Keep(marked_until_, std::move(block));
       if (at_end) return {};
@@ -110,9 +111,10 @@ class Seekable final : public ReadableFile {
 }  // namespace
 
 Result<std::unique_ptr<ReadableFile>> OpenSeekable(std::unique_ptr<ReadableFile> file,
-                                                   OpenOptions options, std::uint64_t cache) {
+                                                   OpenOptions options, std::uint64_t cache,
+                                                   const std::function<void(ByteView)>& look) {
   auto seekable = std::make_unique<Seekable>(std::move(file), cache);
-  RETURN_IF_ERROR(seekable->Index(std::move(options)));
+  RETURN_IF_ERROR(seekable->Index(std::move(options), look));
   return seekable;
 }
 

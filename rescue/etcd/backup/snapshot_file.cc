@@ -3,7 +3,6 @@
 #include <cctype>
 
 #include "rescue/etcd/backup/archive.h"
-#include "rescue/etcd/backup/encryption_finder.h"
 #include "rescue/etcd/bolt/database.h"
 #include "rescue/etcd/bolt/meta.h"
 #include "rescue/etcd/mvcc/key_record.h"
@@ -156,8 +155,13 @@ Verdict VerdictOf(const std::optional<Sha256Digest>& stored,
   return stored == Sha256Digest{} ? Verdict::kTrailerZero : Verdict::kTrailerDiffers;
 }
 
+SnapshotDigest::SnapshotDigest(std::optional<std::uint64_t> size)
+    : may_have_checksum_(!size || etcd::HasSnapshotTrailer(*size)) {}
+
 void SnapshotDigest::Update(ByteView bytes) {
   size_ += bytes.size();
+  encryption_.Look(bytes);
+  if (!may_have_checksum_) return;
   // The last 32 bytes so far may be the digest: they wait until more comes.
   if (bytes.size() >= kSha256Size) {
     hasher_.Update(held_);
@@ -173,12 +177,10 @@ void SnapshotDigest::Update(ByteView bytes) {
   }
 }
 
-SnapshotDigest::Outcome SnapshotDigest::Finish() {
-  Outcome outcome;
-  outcome.size = size_;
-  std::ranges::copy(held_, outcome.last.begin());
-  outcome.without_last = hasher_.Finish();
-  return outcome;
+Digested SnapshotDigest::Finish() {
+  Digested digested{size_, hasher_.Finish(), {}, encryption_.provider()};
+  std::ranges::copy(held_, digested.last.begin());
+  return digested;
 }
 
 Result<SnapshotFile> JudgeSnapshot(const ReadableFile& file, const JudgeOptions& options) {

@@ -9,6 +9,7 @@
 #include "rescue/common/base/base.h"
 #include "rescue/common/base/checksum.h"
 #include "rescue/common/base/file.h"
+#include "rescue/etcd/backup/encryption_finder.h"
 #include "rescue/etcd/backup/stored_object.h"
 #include "rescue/etcd/bolt/check.h"
 
@@ -33,25 +34,27 @@ Verdict VerdictOf(const Error& unread);
 Verdict VerdictOf(const std::optional<Sha256Digest>& stored,
                   const std::optional<Sha256Digest>& digest);
 
-// Of a file's bytes while they stream by: the SHA-256 of all but the last 32, and those.
-class SnapshotDigest {
- public:
-  void Update(ByteView bytes);
-  struct Outcome {
-    std::uint64_t size = 0;       // all bytes
-    Sha256Digest without_last{};  // of all but the last 32 bytes
-    Sha256Digest last{};          // the last 32 bytes; all of them, when there are fewer
-  };
-  Outcome Finish();  // once
-
- private:
-  Sha256Hasher hasher_;
-  Bytes held_;  // the last bytes, not hashed yet
-  std::uint64_t size_ = 0;
+struct Digested {
+  std::uint64_t size = 0;       // all bytes
+  Sha256Digest without_last{};  // of all but the last 32 bytes
+  Sha256Digest last{};          // the last 32 bytes; all of them, when there are fewer
+  std::string encryption;       // as EncryptionFinder says
 };
 
-struct Digested : SnapshotDigest::Outcome {
-  std::string encryption;  // as EncryptionFinder says
+// Digests a database while it is read from front to back.
+class SnapshotDigest {
+ public:
+  // Nothing is hashed if `size` shows that the file has no checksum.
+  explicit SnapshotDigest(std::optional<std::uint64_t> size = std::nullopt);
+  void Update(ByteView bytes);
+  Digested Finish();  // once
+
+ private:
+  bool may_have_checksum_;
+  Sha256Hasher hasher_;
+  EncryptionFinder encryption_;
+  Bytes held_;  // the last bytes, not hashed yet
+  std::uint64_t size_ = 0;
 };
 
 // A file that may have been hashed when it was unpacked.

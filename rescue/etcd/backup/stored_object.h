@@ -105,9 +105,11 @@ std::unique_ptr<ByteSource> OpenObject(const ReadableFile& file, OpenOptions opt
 
 // The plain bytes of an object at any place: what lies before a place that was passed is
 // decompressed again from the nearest of a bounded number of marks. size() needs one pass over all
-// of it, which this does. Memory: up to `cache` bytes and 32 MiB. Errors: those of OpenObject.
+// of it, which this does, and shows to `look`. Memory: up to `cache` bytes and 32 MiB. Errors: those
+// of OpenObject.
 Result<std::unique_ptr<ReadableFile>> OpenSeekable(std::unique_ptr<ReadableFile> file,
                                                    OpenOptions options,
-                                                   std::uint64_t cache = std::uint64_t{64} << 20);
+                                                   std::uint64_t cache = std::uint64_t{64} << 20,
+                                                   const std::function<void(ByteView)>& look = {});
 
 }  // namespace rescue::backup

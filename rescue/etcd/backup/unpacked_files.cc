@@ -95,8 +95,11 @@ class Unpacker {
                              : Fail(Error());
     if (scratch) return Store(*OpenObject(*file, options), **scratch, entry);
     files_.stored = file;
-    ASSIGN_OR_RETURN(entry.file, OpenSeekable(std::make_unique<BorrowedFile>(files_.stored),
-                                              options, kStreamCache));
+    SnapshotDigest digest;
+    ASSIGN_OR_RETURN(entry.file,
+                     OpenSeekable(std::make_unique<BorrowedFile>(files_.stored), options,
+                                  kStreamCache, [&](ByteView piece) { digest.Update(piece); }));
+    entry.digest = digest.Finish();
     entry.status.size = entry.file->size();
     files_.cached_bytes = std::min(entry.status.size, kStreamCache);
     return {};
@@ -141,7 +144,7 @@ class Unpacker {
     }
     if (!is_database) shared_ = *scratch;
     PeekedSource content(start, found.content, is_kept);
-    RETURN_IF_ERROR(Store(content, **scratch, entry));
+    RETURN_IF_ERROR(Store(content, **scratch, entry, found.size));
     files_.entries[name] = std::move(entry);
     return {};
   }
@@ -154,14 +157,15 @@ class Unpacker {
 
   // A database has a scratch file to itself. All other entries share one, because a store has
   // thousands.
-  Status Store(ByteSource& content, ScratchFile& scratch, UnpackedEntry& entry) {
+  Status Store(ByteSource& content, ScratchFile& scratch, UnpackedEntry& entry,
+               std::optional<std::uint64_t> size = std::nullopt) {
     const bool is_database = &scratch != shared_.get();
     entry.offset = scratch.size();
     const auto progress = [&](std::uint64_t done) -> Status {
       activity_.Reach(content.stored_position());
       return done > kMaxFullSize ? Fail(TooLarge(files_.path, kMaxFullSize)) : Status();
     };
-    ASSIGN_OR_RETURN(Digested digest, scratch.Append(content, is_database, progress));
+    ASSIGN_OR_RETURN(Digested digest, scratch.Append(content, size, is_database, progress));
     entry.status.size = scratch.size() - entry.offset;
     files_.bytes += entry.status.size;
     if (is_database) entry.digest = std::move(digest);

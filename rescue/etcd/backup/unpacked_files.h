@@ -14,7 +14,7 @@ struct UnpackedEntry {
   FileStatus status = {FileType::kRegular, 0, {}, 0};
   std::shared_ptr<const ReadableFile> file = {};
   std::uint64_t offset = 0;
-  std::optional<Digested> digest = {};  // of a database, which has a scratch file to itself
+  std::optional<Digested> digest = {};  // of a database, which has `file` to itself
 };
 
 // The content of one packed file. Paths begin with that of the file.

@@ -99,7 +99,7 @@ void PromiseState(const Findings& source, Plan& plan) {
 }
 
 Status PromiseKeys(const FileView& data, const Findings& source, const Plan& plan,
-                   PromisedState& state) {
+                   PromisedState& state, const KnownKeys& known) {
   const bool is_rebuilt = plan.strategy == Strategy::kRebuild;
   const bool copies_writes = plan.wal.carried_entries > 0 && source.tail.may_write > 0;
   if (plan.state.revision == 0 ||
@@ -115,6 +115,10 @@ Status PromiseKeys(const FileView& data, const Findings& source, const Plan& pla
                       source.alarm_requests.empty()));
   const std::uint64_t through =
       is_foretold ? plan.wal.drops_entries_after.value_or(source.LastIndex()) : 0;
+  if (known.index && known.through == through) {
+    state.keys.push_back(known.index);
+    return {};
+  }
   ASSIGN_OR_RETURN(const KeysAndHash read, ReadKeysOrFail(data, kept, {.through = through}));
   if (read.keys) state.keys.push_back(read.keys);
   // A WAL that is too long to replay is only counted.

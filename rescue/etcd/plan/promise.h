@@ -36,9 +36,15 @@ struct PromisedState {
 // Promises the database that `source` describes, and the entries of its WAL that the plan keeps.
 void PromiseState(const Findings& source, Plan& plan);
 
+// The keys of a source that was read before, with its WAL up to the entry `through`.
+struct KnownKeys {
+  std::shared_ptr<const KeyIndex> index;
+  std::uint64_t through = 0;
+};
+
 // Adds the keys of that source to `state`, unless the plan only appends to an intact database.
 Status PromiseKeys(const FileView& data, const Findings& source, const Plan& plan,
-                   PromisedState& state);
+                   PromisedState& state, const KnownKeys& known = {});
 
 // `result` describes `data`. What depends on a request with an unknown outcome is not judged.
 // Error: kVerificationFailed "promise-broken".
