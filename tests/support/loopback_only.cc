@@ -5,6 +5,8 @@
 // unit tests are linked with them, and other programs get them through LD_PRELOAD. That has no
 // effect on Go programs and static binaries.
 #include <dlfcn.h>
+#include <ifaddrs.h>
+#include <net/if.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
@@ -63,4 +65,13 @@ int getaddrinfo(const char* host, const char* service, const addrinfo* hints, ad
   numeric.ai_flags |= AI_NUMERICHOST;
   const int error = ORIGINAL(getaddrinfo)(host, service, &numeric, found);
   return error == EAI_NONAME && may_be_name ? EAI_AGAIN : error;
+}
+
+// A restore would otherwise name its member after this machine.
+int getifaddrs(ifaddrs** found) noexcept {
+  const int result = ORIGINAL(getifaddrs)(found);
+  for (ifaddrs* each = result == 0 ? *found : nullptr; each != nullptr; each = each->ifa_next) {
+    if ((each->ifa_flags & IFF_LOOPBACK) == 0) each->ifa_addr = nullptr;
+  }
+  return result;
 }
