@@ -100,6 +100,10 @@ class ArchiveReader final : public ByteSource {
     const bool has_header = result == ARCHIVE_OK || result == ARCHIVE_WARN;
     const bool lacks_name = has_header && archive_entry_pathname(entry) == nullptr;
     uselocale(former);
+    if (result == ARCHIVE_EOF && LacksEndMarker()) {
+      return Fail(Broken("object-truncated", options_.name,
+                         "the tar archive is truncated (it has no end marker)"));
+    }
     if (result == ARCHIVE_EOF) return nullptr;
     if (lacks_name && kUtf8 == nullptr)
       return Packed(options_.name, "a name in it is not ASCII, and the locale C.UTF-8 is missing");
@@ -156,6 +160,12 @@ class ArchiveReader final : public ByteSource {
     if (archive_filter_code(get(), 0) == ARCHIVE_FILTER_NONE) return Fail(LastError());
     RETURN_IF_ERROR(NextEntry());
     return {};
+  }
+
+  // libarchive accepts a tar file that is cut between two entries, where a WAL file may be missing.
+  bool LacksEndMarker() const {
+    return (archive_format(get()) & ARCHIVE_FORMAT_BASE_MASK) == ARCHIVE_FORMAT_TAR &&
+           archive_filter_bytes(get(), 0) == archive_read_header_position(get());
   }
 
   Error LastError() const {

@@ -366,6 +366,19 @@ TEST_CASE("AnArchiveThatIsCutAfterItsSnapshotMayHaveLostANewerOne") {
   }
 }
 
+TEST_CASE("ATarFileThatIsCutBetweenTwoEntriesIsRefused") {
+  constexpr std::size_t kBlock = 512;
+  const Bytes full = testing::FullContent(testing::SampleHistory(3), 4);
+  const Bytes last = GENERATE(Bytes(), Bytes(100), Bytes(kMiB));
+  Bytes tar = Tar({{"db", full}, {"other", last}});
+  tar.resize(tar.size() - kBlock);
+  CHECK(SnapshotIn(tar) == full);
+  tar.resize(tar.size() - kBlock);
+  // If tar is killed in a pipeline, gzip still ends its file properly.
+  for (const Bytes& archive : {tar, Deflate(tar, kGzipWindow)})
+    CHECK(SnapshotIn(archive).error().code == "object-truncated");
+}
+
 TEST_CASE("OfAFolderOfSnapshotsTheNewestIsTaken") {
   const History history = testing::SampleHistory(20);
   const Bytes older = testing::FullContent(history, 11);
