@@ -1,6 +1,8 @@
 // A node's volume for tests, made of the files that matter.
 #pragma once
 
+#include <unistd.h>
+
 #include <catch2/catch_test_macros.hpp>
 #include <filesystem>
 
@@ -22,13 +24,17 @@ class OwnedByRoot final : public FileView {
   }
   Result<FileStatus> Stat(std::string_view path) const override {
     ASSIGN_OR_RETURN(FileStatus status, files_->Stat(path));
-    status.attributes.uid = 0;
+    if (status.attributes.uid == ::geteuid()) status.attributes.uid = 0;
     status.attributes.mode &= ~022U;
     return status;
   }
   Result<std::vector<DirectoryEntry>> List(std::string_view path) const override {
     return files_->List(path);
   }
+  bool HasEntry(std::string_view directory, std::string_view name) const override {
+    return files_->HasEntry(directory, name);
+  }
+  std::uint64_t StorageOf(std::string_view path) const override { return files_->StorageOf(path); }
 
  private:
   std::unique_ptr<FileView> files_;
