@@ -1,8 +1,10 @@
 """Scenes with several members: membership, quorum, alarms and certificates."""
 
+import math
 import os
 import shutil
 import signal
+import time
 
 from etcdlab import check, folder
 from etcdlab.client import EtcdClient
@@ -76,10 +78,24 @@ def members_fail_one_by_one(lab):
     # For this long, m3 refuses to vote for anyone but its last leader. Just after its start, etcd would skip that time.
     third.flags.update({"election-timeout": 50000, "initial-election-tick-advance": "false"})
     third.restart()
-    lab.make_leader(second)
-    lab.write("second", 1)
-    second.kill()
-    expect(lab, "no-leader")
+    lost_at = -math.inf
+
+    def lose_leader():
+        """Each command waits 5 seconds for a leader, so together they might outlast m3's timeout."""
+        nonlocal lost_at
+        if time.monotonic() - lost_at < 15:
+            return
+        if not second.runs():
+            second.restart()
+        lab.make_leader(second)
+        lab.write("second", 1)
+        wait_until("m3 to follow m2", lambda: third.client.status().get("leader") == second.id())
+        second.kill()
+        lost_at = time.monotonic()
+        wait_until("m1 to lose its leader", lambda: not int(member.client.status().get("leader", 0)))
+
+    lose_leader()
+    expect(lab, "no-leader", renew=lose_leader)
 
     third.etcd.process.send_signal(signal.SIGSTOP)
     expect(lab, "quorum-lost", names="no response within")

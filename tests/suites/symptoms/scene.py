@@ -112,11 +112,12 @@ def _check_refuses(lab, command, directory, has_nothing_to_do=False):
     check(state() == before, "%s has changed something" % command)
 
 
-def expect(lab, code, cure="manual", *, names="", directory=None, others_lead=False, is_silent=False):
+def expect(lab, code, cure="manual", *, names="", directory=None, others_lead=False, is_silent=False, renew=lambda: None):
     """Checks that all commands name this cause, and returns it as --json has it.
 
     `apply` must refuse while the others lead, and `rejoin` when there is no cluster to join.
     `names` must appear in the text. `is_silent` is for a state in which etcd has printed nothing.
+    `renew` is called between the commands, for a state that would end by itself.
     """
     messages = read_table()[code]
     if messages and not is_silent:
@@ -132,11 +133,13 @@ def expect(lab, code, cure="manual", *, names="", directory=None, others_lead=Fa
 
     cause = None
     for command in ("diagnose", "inspect", "plan", "next", "check"):
+        renew()
         done = lab.rescue.run(command, directory, "--json")
         diagnosis = done.json().get("diagnosis", {})
         check(diagnosis.get("cause") == code, "%s names %s, not %s: %s" % (command, diagnosis.get("cause"), code, diagnosis or done.stdout))
         cause = cause or diagnosis["causes"][0]
         check(diagnosis["causes"][0]["cure"] == cure, "%s: the cure is not %s: %s" % (command, cure, diagnosis))
+    renew()
     check(cause["summary"] in " ".join(_wizard(lab, directory).split()), "the wizard does not say: " + cause["summary"])
     for command in ("diagnose", "inspect", "plan", "next", "check") if others_lead else ():
         done = lab.rescue.run(command, directory)
