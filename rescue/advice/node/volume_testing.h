@@ -14,7 +14,7 @@
 
 namespace rescue::node::testing {
 
-// Shows files as root would have created them, whoever runs the test.
+// Shows files as root would have created them, also when an ordinary user runs the test.
 class OwnedByRoot final : public FileView {
  public:
   explicit OwnedByRoot(std::unique_ptr<FileView> files) : files_(std::move(files)) {}
