@@ -150,7 +150,7 @@ constexpr ImageHint kImageHints[] = {
      "correct the job, and check it on your workstation with `etcd-rescue run --check`"},
     {"not-on-this-console bad-report-disk bad-console bad-call bad-params no-such-method "
      "no-batches record-too-long "
-     "busy no-job no-port",
+     "busy no-port",
      kKeep, "correct the request or the VM's settings, and try again"},
     {"internal-error no-builder bolt-slot output-lost needs-full-program not-the-appliance "
      "not-an-appliance",

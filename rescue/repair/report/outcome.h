@@ -19,16 +19,14 @@
 namespace rescue::report {
 
 // kReadOnlyTask opens the data directory, calls Request::look and closes it again: for everything
-// that only reads (session/survivors.h). kRehearse is kApply up to the first byte that it would write:
-// on a disk the plan is carried out, verified and taken back on a view.
-enum class Command { kInspect, kPlan, kRehearse, kApply, kVerify, kUndo, kReadOnlyTask, kDiagnose };
+// that only reads (session/survivors.h).
+enum class Command { kInspect, kPlan, kApply, kVerify, kUndo, kReadOnlyTask, kDiagnose };
 inline std::string_view Name(Command command) {
-  return WordFor(command,
-                 {"inspect", "plan", "rehearse", "apply", "verify", "undo", "look", "diagnose"});
+  return WordFor(command, {"inspect", "plan", "apply", "verify", "undo", "look", "diagnose"});
 }
 // It needs a plan, whether it carries it out or not.
 inline bool NeedsPlan(Command command) {
-  return command == Command::kPlan || command == Command::kRehearse || command == Command::kApply;
+  return command == Command::kPlan || command == Command::kApply;
 }
 inline bool WritesData(Command command) {
   return command == Command::kApply || command == Command::kUndo;

@@ -13,6 +13,12 @@ using nlohmann::json;
 constexpr std::size_t kMaxId = 128;
 constexpr std::size_t kMaxMethod = 64;
 
+constexpr std::pair<std::string_view, std::string_view> kRemovedMethods[] = {
+    {"unlock", "send the secret in base64 with each call of plan or run"},
+    {"rehearse", "call plan, which rehearses the rescue"},
+    {"apply", "call run"},
+    {"seal", "call run, which closes the disk when it ends"}};
+
 std::unexpected<BadCall> Bad(int code, json id, std::string_view word, const std::string& reason) {
   return std::unexpected<BadCall>(
       BadCall{std::move(id),
@@ -47,7 +53,7 @@ std::size_t EndOfText(std::string_view text, std::size_t from) {
 
 constexpr std::string_view kBlanks = " \t\r\n";
 
-// Version 1 also takes a master secret as an object; {"from": ...} only says where one is.
+// A master secret that was sent without base64 must be wiped too. {"from": ...} only says where one is.
 bool IsMasterSecret(std::string_view value) {
   if (!value.starts_with('{')) return false;
   value.remove_prefix(std::min(value.find_first_not_of(kBlanks, 1), value.size()));
@@ -158,16 +164,23 @@ std::expected<Call, BadCall> ReadCall(Record record) {
     return bad("method: must be a string that names a JSON-RPC method");
   }
   call.method = method;
+  for (const auto& [name, instead] : kRemovedMethods) {
+    if (name != call.method) continue;
+    return std::unexpected(BadCall{
+        call.id,
+        {kMethodNotFound,
+         {ErrorKind::kUsage, "no-such-method",
+          fmt::format("cannot call {}, a method of protocol version 1: {}", name, instead),
+          "use the rescue-client of this image's release, or see rescue/repair/rpc/PROTOCOL.md"}}});
+  }
   call.params = message.value("params", json::object());
   if (!call.params.is_object()) return bad("params: must be an object");
   if (lifted.count == 0) return call;
 
   const bool in_place =
       call.params.value("secret", json()) == 0 && call.params.erase("secret") == 1;
-  // Version 1 has only this method for it, and sends it as its file holds it.
   const auto secret = lifted.first.Reveal();
-  const bool is_verbatim = call.method == "unlock" || IsArmor(secret);
-  const auto size = is_verbatim ? secret.size() : DecodeBase64(AsText(secret), secret);
+  const auto size = IsArmor(secret) ? secret.size() : DecodeBase64(AsText(secret), secret);
   if (lifted.count > 1 || !in_place || !size) {
     return Bad(kInvalidParams, call.id, "bad-secret",
                in_place && lifted.count == 1 ? "params.secret: invalid base64"

@@ -5,7 +5,6 @@
 #include "rescue/repair/report/image_hints.h"
 #include "rescue/repair/report/report.h"
 #include "rescue/repair/rpc/console_rights.h"
-#include "rescue/repair/rpc/proposal.h"
 #include "rescue/unlock/secret/age.h"
 
 namespace rescue::rpc {
@@ -19,63 +18,21 @@ using unattended::JobUse;
 struct Method {
   std::string_view name;
   Command command;
-  JobUse use;
-  // Of version 1, for programs that were written for the first release: as long as version 2 is
-  // spoken. `seal` ends what they began.
-  bool is_step = false;
 };
-constexpr Method kMethods[] = {{"diagnose", Command::kDiagnose, JobUse::kLook},
-                               {"inspect", Command::kInspect, JobUse::kLook},
-                               {"plan", Command::kPlan, JobUse::kLook},
-                               {"examine", Command::kPlan, JobUse::kLook},
-                               {"verify", Command::kVerify, JobUse::kLook},
-                               {"undo", Command::kUndo, JobUse::kChange},
-                               {"run", Command::kApply, JobUse::kChange},
-                               {"unlock", Command::kReadOnlyTask, JobUse::kLook, true},
-                               {"rehearse", Command::kRehearse, JobUse::kLook, true},
-                               {"apply", Command::kApply, JobUse::kChange, true}};
+constexpr Method kMethods[] = {{"diagnose", Command::kDiagnose}, {"inspect", Command::kInspect},
+                               {"plan", Command::kPlan},         {"examine", Command::kPlan},
+                               {"verify", Command::kVerify},     {"undo", Command::kUndo},
+                               {"run", Command::kApply}};
 
 const Method* FindMethod(std::string_view name) {
   const auto* const found = std::ranges::find(kMethods, name, &Method::name);
   return found == std::end(kMethods) ? nullptr : found;
 }
 
-// Returns whether a call writes to the disk or ends a job, and so must not be executed twice.
-bool IsExecutedOnce(std::string_view name) {
+// Such a call must not be executed twice.
+bool WritesToDisk(std::string_view name) {
   const Method* const method = FindMethod(name);
-  return name == "seal" || (method != nullptr && report::WritesData(method->command));
-}
-
-// In version 1 a call that names nothing of a disk, or no option, means those of the call before.
-void TakeOver(const unattended::Job& said, const json& params, unattended::Job& job) {
-  const auto is_named = [&](std::string_view field) {
-    return params.contains(field.substr(0, field.find('.')));
-  };
-  constexpr std::string_view kDisk[] = {"disk", "profile", "accept-header", "wal-dir", "secret"};
-  session::Request& request = job.request;
-  if (std::ranges::none_of(kDisk, is_named)) {
-    std::string consent = std::move(request.disk->consent_uuid);
-    request.disk = said.request.disk;
-    request.disk->consent_uuid = std::move(consent);
-    request.log_directory = said.request.log_directory;
-  }
-  const auto changes_plan = [&](const session::Option& option) {
-    return option.Is(session::Option::kOfPlan | session::Option::kBackup) && is_named(option.field);
-  };
-  if (std::ranges::none_of(session::AllOptions(), changes_plan)) {
-    etcd::PlanOptions& options = request.change.options;
-    const auto accepted = std::exchange(options, said.request.change.options).accepted;
-    options.accepted.insert(accepted.begin(), accepted.end());
-  }
-}
-
-// What the next such call means when it names nothing: the same disk, and the plan as it was made.
-unattended::Job SaidBy(unattended::Job job, const session::Outcome& outcome) {
-  if (outcome.disk && !outcome.disk->found.inside.uuid.empty()) {
-    job.request.disk->name = "UUID=" + outcome.disk->found.inside.uuid;
-  }
-  if (outcome.plan) job.request.change.options = outcome.options;
-  return job;
+  return method != nullptr && report::WritesData(method->command);
 }
 
 std::unexpected<RpcError> BadParams(const std::string& reason) {
@@ -105,15 +62,15 @@ session::SharedSecret::Reader Giver(SecretBytes text, bool passphrase, const una
       std::make_shared<session::SharedSecret>(std::move(parse), job.request.disk->selectors()));
 }
 
-unattended::JobEnd Failed(const Error& error) {
-  unattended::JobEnd end;
-  end.status = Fail(error);
-  end.text = error.message;
-  return end;
-}
-
-json ReportOf(const unattended::JobEnd& end) {
-  return report::ToJson(Command::kApply, end.outcome, end.status);
+// Formats a summary for the client's terminal. Commands are indented, so that they stand out.
+std::vector<std::string> FormatForClient(report::TextLines lines) {
+  for (report::TextLine& line : lines) {
+    // The client has none of the command line's options.
+    if (std::ranges::any_of(line.text.pieces(), &Prose::Piece::is_option))
+      line.text = line.text.WithoutOptions();
+    if (!line.text.empty() && line.text.pieces().front().is_command) line.label += "    ";
+  }
+  return report::Format(lines, {kTextColumns});
 }
 
 }  // namespace
@@ -129,7 +86,7 @@ void Service::HandleRecord(Record record) {
   // replace the proposals of the first, whose answer may still be on its way.
   const bool is_retry = !call->id.is_null() && call->mark == mark_;
   if (is_retry &&
-      (running_ || IsExecutedOnce(method_) || method_ == "examine" || !outbox_.empty())) {
+      (running_ || WritesToDisk(method_) || method_ == "examine" || !outbox_.empty())) {
     is_awaited_ = true;
     if (!running_) outbox_.Put(answer_, Outbox::Kind::kAnswer);
     return;
@@ -138,28 +95,21 @@ void Service::HandleRecord(Record record) {
     if (!call->id.is_null()) outbox_.Put(AnswerRecord(call->id, with), Outbox::Kind::kAnswer);
   };
   const std::string method = call->method;
-  const auto answer_and_remember = [&](const Answer& with) {
+  if (first_result_ && method != "status" && method != "cancel") AbandonRetry();
+  if (const auto now = AnswerNow(*call)) return answer(*now);
+
+  auto work = Prepare(*call);
+  if (method == "run") ++job_;
+  // What cannot be begun has its final record, too, and a retry gets no second one.
+  if (method == "run" && !work) {
+    unattended::JobEnd end;
+    end.status = Fail(work.error().error);
+    end.text = work.error().error.message;
+    if (hooks_.shares_console) hooks_.show_end(end);
+    Finish(call->id, end);
     method_ = method;
     mark_ = call->mark;
-    answer_ = AnswerRecord(call->id, with);
-    answer(with);
-  };
-  if (first_result_ && method != "status" && method != "cancel") AbandonRetry();
-  if (const auto now = AnswerNow(*call)) {
-    return method == "seal" && *now ? answer_and_remember(*now) : answer(*now);
-  }
-
-  auto work = Prepare(*call, is_retry);
-  const Method* const known = FindMethod(method);
-  const bool is_step = work && known != nullptr && known->is_step;
-  if (method == "run" || is_step) OpenJob(method == "run" ? call->id : json());
-  steps_ = steps_ || is_step;
-  // What cannot be begun has its final record, too.
-  if (method == "run" && !work) {
-    const unattended::JobEnd end = Failed(work.error().error);
-    if (hooks_.shares_console) hooks_.show_end(end);
-    Finish(end, ReportOf(end));
-    return answer_and_remember(std::unexpected<RpcError>(work.error()));
+    answer_ = AnswerRecord(call->id, std::unexpected<RpcError>(work.error()));
   }
   if (!work) return answer(std::unexpected<RpcError>(work.error()));
 
@@ -207,35 +157,7 @@ std::optional<Answer> Service::AnswerNow(const Call& call) {
                           "wait for the running JSON-RPC request to finish, or cancel it"});
   }
   if (call.method == "power") return Power(call.params);
-  if (call.method == "seal") return Seal(call.params);
   return std::nullopt;
-}
-
-void Service::OpenJob(const json& call_id) {
-  job_call_ = call_id;
-  if (!std::exchange(job_open_, true)) ++job_;
-}
-
-Answer Service::Seal(const json& params) {
-  if (!params.empty()) return BadParams("seal takes no parameters");
-  if (!job_open_ && !said_) {
-    return Refuse(
-        2,
-        {ErrorKind::kUsage, "no-job", "cannot close the disk: no rescue job is open",
-         "a standalone request closes the disk when it finishes; use the seal method only to end a "
-         "rescue job that spans several requests"});
-  }
-  const json sealed = result_ ? result_->value("sealed", json()) : json();
-  EndSteps("sealed: the disk is closed and its keys are wiped from memory");
-  return json{{"sealed", sealed}, {"exit", exit_code()}};
-}
-
-void Service::EndSteps(const std::string& why) {
-  OpenJob();
-  unattended::JobEnd end;
-  end.text = why;
-  if (!result_) end = Failed(result_.error().error);
-  Finish(end, result_ ? *result_ : result_.error().report);
 }
 
 json Service::State() const {
@@ -244,7 +166,7 @@ json Service::State() const {
                 {"program", "etcd-rescue " RESCUE_VERSION},
                 {"state", running_ ? "running" : "idle"},
                 {"job", job_},
-                {"job_open", job_open_},
+                {"job_open", running_ && method_ == "run"},
                 {"appliance", hooks_.appliance},
                 {"examines", true},
                 {"recipient", key == nullptr ? json() : json(key->recipient())}};
@@ -285,14 +207,13 @@ Answer Service::Power(const json& params) {
     const Status allowed = CheckConsoleRights(wanted);
     if (!allowed) return Refuse(kInvalidParams, allowed.error());
   }
-  if (job_open_) EndSteps("the client requested a " + action.get<std::string>());
   wanted_end_ = wanted;
   return json{{"action", action}};
 }
 
 // ---- work, whose answer comes when it has ended ----
 
-std::expected<Service::Work, RpcError> Service::Prepare(Call& call, bool is_retry) {
+std::expected<Service::Work, RpcError> Service::Prepare(Call& call) {
   if (call.method == "find") {
     if (!call.params.empty()) return BadParams("find takes no parameters");
     return Work([this](session::Observer&) { return Find(); });
@@ -318,7 +239,8 @@ std::expected<Service::Work, RpcError> Service::Prepare(Call& call, bool is_retr
     if (auto selected = SelectProposal(call); !selected)
       return std::unexpected(std::move(selected).error());
   }
-  auto job = unattended::ReadJob(call.params, method->use);
+  const bool writes = report::WritesData(method->command);
+  auto job = unattended::ReadJob(call.params, writes ? JobUse::kChange : JobUse::kLook);
   if (!job) return Refuse(kInvalidParams, job.error());
   if (hooks_.shares_console) {
     const Status allowed = CheckConsoleRights(*job);
@@ -331,46 +253,27 @@ std::expected<Service::Work, RpcError> Service::Prepare(Call& call, bool is_retr
     if (!plain) return Refuse(kInvalidParams, plain.error());
     call.secret = *std::move(plain);
   }
-  const bool unlocks = call.method == "unlock";
-  // Only clients of version 2 give a secret to another method, and they say everything each time.
-  if ((call.secret && !unlocks) || examines) ForgetSteps();
-  // A key that is kept would hide that this secret is wrong.
-  if (unlocks && !is_retry) unlocked_.Clear();
-  if (said_ && !unlocks && (method->is_step || steps_)) TakeOver(*said_, call.params, *job);
-  // The client may go on with either answer, so both must have the same plan.
-  if (is_retry && said_ && result_ && said_->request.change.options.token_is_random) {
-    job->request.change.options.token = said_->request.change.options.token;
-    job->request.change.options.token_is_random = true;
-  }
-  if (call.method == "apply" && job->request.change.confirmed_plan.empty()) {
-    return BadParams("plan: missing; set it to the fingerprint of the plan that you reviewed");
-  }
   asked_ = *job;
   // Only now, because a request that the console has damaged is sent again.
-  if (examines || (report::WritesData(method->command) && !has_proposal)) examination_.reset();
+  if (examines || (writes && !has_proposal)) examination_.reset();
 
   session::Request& request = job->request;
   session::DiskRequest& disk = *request.disk;
-  // A TPM gives its secret once in each boot. What came with a call opens nothing for others.
-  if (unlocks || !call.secret) disk.unlocked = &unlocked_;
   if (call.secret) {
     disk.secret = Giver(*std::move(call.secret), secret_is == "passphrase", *job);
   } else {
+    // A TPM gives its secret once in each boot. What came with a call opens nothing for others.
+    disk.unlocked = &unlocked_;
     disk.secret = [this] { return hooks_.secret(asked_); };
   }
   if (disk.use_token) disk.secret = {};
   // These calls mount every attached disk, so a master secret is replaced with its keys first.
   const bool reads_secret_first = call.secret && (examines || has_proposal);
-  disk.may_be_emptied = unlocks;  // a later call may restore a backup
   disk.compares_attached = true;
   request.cancelled = [this] { return phase_ == Phase::kCancelled; };
   request.begin_writing = [this] { return Enter(Phase::kWriting); };
   request.command = method->command;
-  request.diagnose = !report::WritesData(method->command);
-  request.look = [](const datadir::Target&) -> Result<std::string> {
-    return "the disk was unlocked and closed again; the disk key is kept until this rescue job "
-           "ends";
-  };
+  request.diagnose = !writes;
   request.change.recommend = method->command == Command::kPlan && !call.params.contains("strategy");
   return Work([this, job = *std::move(job), examines, reads_secret_first,
                is_job = call.method == "run"](session::Observer& observer) {
@@ -418,13 +321,9 @@ Answer Service::Do(const session::Request& request, session::Observer& observer)
   Status status = NotCancelled(hooks_.job.run(request, observer, outcome));
   if (!status && hooks_.job.is_in_image) status = Fail(report::ForRescueImage(status.error()));
   json result = report::ToJson(request.command, outcome, status);
-  if (request.command == Command::kPlan) result["proposal"] = MakeProposal(outcome, status);
-  if (!status) {
-    return std::unexpected<RpcError>(
-        RpcError{static_cast<int>(status.error().kind), status.error(), std::move(result)});
-  }
-  said_ = SaidBy(asked_, outcome);
-  return result;
+  if (status) return result;
+  return std::unexpected<RpcError>(
+      RpcError{static_cast<int>(status.error().kind), status.error(), std::move(result)});
 }
 
 Answer Service::DoJob(const unattended::Job& job, session::Observer& observer) {
@@ -478,13 +377,11 @@ void Service::HasEnded() {
   answer_ = AnswerRecord(id_, result_);
   if (!id_.is_null() && is_awaited_) outbox_.Put(answer_, Outbox::Kind::kAnswer);
   if (!end_) {
-    if (IsExecutedOnce(method_)) hooks_.show_change(method_, result_);
-    // Nobody may come to end it.
-    if (steps_ && phase_ == Phase::kCancelled) EndSteps("");
+    if (WritesToDisk(method_)) hooks_.show_change(method_, result_);
     return;
   }
   hooks_.show_end(*end_);
-  Finish(*end_, ReportOf(*end_));
+  Finish(id_, *end_);
   examination_.reset();
   if (hooks_.appliance) {
     wanted_end_ =
@@ -492,14 +389,14 @@ void Service::HasEnded() {
   }
 }
 
-void Service::Finish(const unattended::JobEnd& end, json report) {
+void Service::Finish(const json& call_id, const unattended::JobEnd& end) {
   final_ = {{"job", job_},
             {"exit", end.exit_code()},
             {"text", end.text},
             {"warnings", end.warnings},
             {"refuses_writes", end.refuses_writes},
-            {"report", std::move(report)}};
-  if (!job_call_.is_null()) final_["call"] = job_call_;
+            {"report", report::ToJson(Command::kApply, end.outcome, end.status)}};
+  if (!call_id.is_null()) final_["call"] = call_id;
   if (end.status && end.outcome.plan) {
     final_["summary"] = examination_ ? examination_->Summarize(end.outcome)
                                      : FormatForClient(unattended::SummaryLines(end));
@@ -509,13 +406,6 @@ void Service::Finish(const unattended::JobEnd& end, json report) {
     final_["error"]["message"] = end.status.error().message;
   }
   outbox_.Put(NotificationRecord("final", final_));
-  ForgetSteps();
-}
-
-void Service::ForgetSteps() {
-  job_open_ = false;
-  said_.reset();
-  if (std::exchange(steps_, false)) unlocked_.Clear();
 }
 
 void Service::SendReady() {
@@ -539,7 +429,6 @@ void Service::End() {
   (void)Enter(Phase::kCancelled);
   worker_.Join();
   Collect();
-  if (job_open_) EndSteps("the connection was closed");
 }
 
 }  // namespace rescue::rpc

@@ -5,9 +5,9 @@
 //        └─ run ──> running ── answer, final record ────────────────────────────> idle
 //
 // Remembered between two calls: the last answer and the last final record, for a client that missed
-// them; the proposals of the last `examine`, until something is written; volume keys that the
-// machine's own secret has opened, because a TPM gives it once; and what clients of version 1 do
-// not say again. While something runs, only `status` and `cancel` are answered.
+// them; the proposals of the last `examine`, until something is written; and volume keys that the
+// machine's own secret has opened, because a TPM gives it once. While something runs, only `status`
+// and `cancel` are answered.
 #pragma once
 
 #include <atomic>
@@ -75,7 +75,7 @@ class Service {
   Answer Cancel();
   Answer Power(const nlohmann::json& params);
   void AbandonRetry();
-  std::expected<Work, RpcError> Prepare(Call& call, bool is_retry);
+  std::expected<Work, RpcError> Prepare(Call& call);
   std::expected<void, RpcError> SelectProposal(Call& call);
   Answer Find();
   Answer Do(const session::Request& request, session::Observer& observer);
@@ -84,20 +84,12 @@ class Service {
   Status NotCancelled(Status status) const;
   void Show(const session::Event& event);
   void HasEnded();
-  void OpenJob(const nlohmann::json& call_id = nullptr);
-  void Finish(const unattended::JobEnd& end, nlohmann::json report);
-  // Version 1: a job of several calls.
-  Answer Seal(const nlohmann::json& params);
-  void EndSteps(const std::string& why);
-  void ForgetSteps();
+  void Finish(const nlohmann::json& call_id, const unattended::JobEnd& end);
   nlohmann::json State() const;
 
   Hooks hooks_;
   Outbox outbox_;
   unsigned job_ = 0;                // number of the last one
-  nlohmann::json job_call_;         // the id of the call that began it
-  bool job_open_ = false;           // it has no final record yet
-  bool steps_ = false;              // it is one of version 1
   nlohmann::json final_ = nullptr;  // its final record
   unattended::AtEnd wanted_end_ = unattended::AtEnd::kWait;
 
@@ -115,7 +107,6 @@ class Service {
   unattended::Job asked_;  // without its secret
   // Written by the worker while it runs.
   Answer result_;
-  std::optional<unattended::Job> said_;  // by the last call that worked, but for `run`
   disk::UnlockCache unlocked_;
   std::optional<Examination> examination_;  // during a job, only if that applies its proposal
   std::optional<unattended::JobEnd> end_;   // of `run`

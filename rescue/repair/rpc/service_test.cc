@@ -72,9 +72,6 @@ class Fake {
     }
     outcome.disk.emplace().found.inside.uuid = kUuid;
     outcome.plan.emplace(etcd::LosslessPlan()).fingerprint = "f00d";
-    outcome.options.token = "chosen-by-chance";
-    outcome.options.token_is_random = true;
-    outcome.options.strategy = etcd::Strategy::kRestore;
     observer.Ended({session::Stage::kFind, true, std::chrono::milliseconds(3), "found"});
     return answer;
   }
@@ -199,6 +196,7 @@ TEST_CASE("EveryCallSaysAllThatItNeeds") {
   params.update({{"secret-is", "passphrase"}, {"secret", "b3BlbiBzZXNhbWU="}});
   const auto planned = Ask(service, 1, "plan", params);
   CHECK(AnswerTo(planned, 1)["result"]["plan"]["fingerprint"] == "f00d");
+  CHECK_FALSE(AnswerTo(planned, 1)["result"].contains("proposal"));
   CHECK(fake.secrets == std::vector<std::string>{"open sesame"});
   CHECK(fake.asked[0].disk->name == "LABEL=State");
   CHECK(fake.asked[0].disk->policy.profile == disk::Profile::kLuks2);
@@ -224,75 +222,40 @@ TEST_CASE("EveryCallSaysAllThatItNeeds") {
   CHECK(fake.secrets.size() == 2);
 }
 
-TEST_CASE("AJobOfVersion1GoesStepByStep") {
+TEST_CASE("AMethodOfVersion1NamesItsSuccessor") {
   Fake fake;
   Service service(fake.MakeHooks());
-  const auto unlocked = Ask(service, 1, "unlock",
-                            {{"disk", {{"label", "State"}}},
-                             {"profile", "luks2"},
-                             {"secret-is", "passphrase"},
-                             {"secret", "open sesame"}});
-  CHECK(AnswerTo(unlocked, 1)["result"]["ok"] == true);
-  CHECK(fake.secrets == std::vector<std::string>{"open sesame"});
-  CHECK(fake.asked[0].disk->name == "LABEL=State");
-  CHECK(AnswerTo(Ask(service, 2, "status"), 2)["result"]["job_open"] == true);
-
-  CHECK(AnswerTo(Ask(service, 3, "plan"), 3)["result"]["plan"]["fingerprint"] == "f00d");
-  CHECK(fake.asked[1].change.recommend);
-  CHECK(fake.asked[1].disk->name == std::string("UUID=") + kUuid);
-  CHECK(fake.asked[1].disk->policy.profile == disk::Profile::kLuks2);
-  CHECK(fake.asked[1].disk->unlocked == fake.asked[0].disk->unlocked);
-
-  json apply = ConsentTo(kUuid);
-  CHECK(AnswerTo(Ask(service, 4, "apply", apply), 4)["error"]["code"] == kInvalidParams);
-  apply["plan"] = "f00d";
-  const auto applied = Ask(service, 5, "apply", apply);
-  CHECK(AnswerTo(applied, 5).contains("result"));
-  CHECK(Finals(applied).empty());
-  CHECK(fake.asked[2].command == Command::kApply);
-  CHECK(fake.asked[2].change.confirmed_plan == "f00d");
-  CHECK(fake.asked[2].change.options.strategy == etcd::Strategy::kRestore);
-  CHECK(fake.asked[2].change.options.token == "chosen-by-chance");
-  CHECK(fake.asked[2].change.options.token_is_random);
-
-  const auto sealed = Ask(service, 6, "seal");
-  CHECK(AnswerTo(sealed, 6)["result"]["exit"] == 0);
-  REQUIRE(Finals(sealed).size() == 1);
-  CHECK(Finals(sealed)[0]["exit"] == 0);
-  CHECK(Finals(sealed)[0]["job"] == 1);
-  // Another job starts from nothing.
-  (void)Ask(service, 7, "inspect");
-  CHECK(fake.asked[3].disk->name.empty());
+  const json with_text = {{"secret", "hunter!2"}};
+  const json with_object = {{"secret", {{"key", "hunter!2"}, {"salt", "b"}}}};
+  for (const auto& [method, params, successor] :
+       {std::tuple{"unlock", with_text, "plan or run"},
+        std::tuple{"unlock", with_object, "plan or run"},
+        std::tuple{"rehearse", json::object(), "call plan"},
+        std::tuple{"apply", ConsentTo(kUuid), "call run"},
+        std::tuple{"seal", json::object(), "call run"}}) {
+    const auto sent = Ask(service, 1, method, params);
+    const json error = AnswerTo(sent, 1).at("error");
+    CAPTURE(error.dump());
+    CHECK(error["code"] == kMethodNotFound);
+    CHECK(error["message"].get<std::string>().contains(successor));
+    CHECK_FALSE(error.dump().contains("hunter"));
+    CHECK(Finals(sent).empty());
+  }
+  CHECK(fake.asked.empty());
+  CHECK(AnswerTo(Ask(service, 2, "status"), 2)["result"]["job"] == 0);
 }
 
-TEST_CASE("AJobOfVersion1HasItsFinalRecord") {
+TEST_CASE("AJobIsOpenWhileItRuns") {
   Fake fake;
+  fake.hold = true;
   Service service(fake.MakeHooks());
-  const json secret = {{"secret", {{"key", "a"}, {"salt", "b"}}}};
-  SECTION("when run ends it") {
-    (void)Ask(service, 1, "unlock", secret);
-    json job = ConsentTo(kUuid);
-    job["version"] = 1;
-    const auto done = Ask(service, 2, "run", job);
-    REQUIRE(Finals(done).size() == 1);
-    CHECK(Finals(done)[0]["job"] == 1);
-    CHECK(fake.asked[1].disk->name == std::string("UUID=") + kUuid);
-  }
-  SECTION("when its disk does not open") {
-    fake.answer = Fail(ErrorKind::kCannotUnlock, "wrong-key", "it does not open", "another key");
-    CHECK(AnswerTo(Ask(service, 1, "unlock", secret), 1)["error"]["code"] == 4);
-    const auto sealed = Ask(service, 2, "seal");
-    CHECK(AnswerTo(sealed, 2)["result"]["exit"] == 4);
-    REQUIRE(Finals(sealed).size() == 1);
-    CHECK(Finals(sealed)[0]["error"]["code"] == "wrong-key");
-  }
-  SECTION("when the line is closed") {
-    (void)Ask(service, 1, "unlock", secret);
-    service.End();
-    CHECK(Finals(Sent(service)).size() == 1);
-  }
-  CHECK(AnswerTo(Ask(service, 9, "status"), 9)["result"]["job_open"] == false);
-  CHECK(AnswerTo(Ask(service, 8, "seal"), 8)["error"]["data"]["code"] == "no-job");
+  Call(service, 1, "run", ConsentTo(kUuid));
+  Call(service, 2, "status");
+  CHECK(AnswerTo(Sent(service), 2)["result"]["job_open"] == true);
+  fake.Release();
+  Wait(service);
+  CHECK(Finals(Sent(service)).at(0)["call"] == 1);
+  CHECK(AnswerTo(Ask(service, 3, "status"), 3)["result"]["job_open"] == false);
 }
 
 TEST_CASE("AKeyThatTheTpmGaveIsKeptForTheNextCall") {
@@ -452,7 +415,7 @@ TEST_CASE("WhoLooksAgainSeesWhatIsThereNow") {
 }
 
 TEST_CASE("ARetryThatCrossedItsAnswerDoesNotMakeTheNextCallBusy") {
-  for (const char* method : {"diagnose", "inspect", "plan", "verify", "rehearse", "unlock"}) {
+  for (const char* method : {"diagnose", "inspect", "plan", "verify"}) {
     INFO(method);
     Fake fake;
     Service service(fake.MakeHooks());
@@ -472,25 +435,14 @@ TEST_CASE("ARetryThatCrossedItsAnswerDoesNotMakeTheNextCallBusy") {
   }
 }
 
-TEST_CASE("ARetriedPlanKeepsItsRandomToken") {
-  Fake fake;
-  Service service(fake.MakeHooks());
-  for (int i = 0; i < 2; ++i) (void)Ask(service, 1, "plan", {{"strategy", "restore"}});
-  REQUIRE(fake.asked.size() == 2);
-  CHECK(fake.asked[1].change.options.token == "chosen-by-chance");
-}
-
 TEST_CASE("ARetryEndsNoSecondJob") {
   Fake fake;
   Service service(fake.MakeHooks());
-  (void)Ask(service, 1, "unlock");
-  for (const char* method : {"seal", "run"}) {  // this run is invalid: it has no consent
-    const auto first = Ask(service, 2, method);
-    CHECK(Finals(first).size() == 1);
-    const auto second = Ask(service, 2, method);
-    CHECK(AnswerTo(second, 2) == AnswerTo(first, 2));
-    CHECK(Finals(second).empty());
-  }
+  const auto first = Ask(service, 2, "run");  // It is invalid, because it has no consent.
+  CHECK(Finals(first).size() == 1);
+  const auto second = Ask(service, 2, "run");
+  CHECK(AnswerTo(second, 2) == AnswerTo(first, 2));
+  CHECK(Finals(second).empty());
 }
 
 TEST_CASE("AnAnswerIsForWhoHasAsked") {

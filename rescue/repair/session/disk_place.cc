@@ -131,9 +131,7 @@ Status Disk::Find() {
 }
 
 Status Disk::OpenToRead() {
-  const Command command = context_.request.command;
-  const bool tries =
-      (NeedsPlan(command) && command != Command::kPlan) || NeedsNoMember(context_.request);
+  const bool tries = context_.request.command == Command::kApply || NeedsNoMember(context_.request);
   const disk::Access access = tries ? disk::Access::kScratchView : disk::Access::kView;
   return context_.Do(Stage::kUnlock, [&] { return UnlockAndOpen(access); });
 }

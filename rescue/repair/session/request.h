@@ -115,7 +115,7 @@ struct Request {
   datadir::ClusterAccess access;  // of kDiagnose
   // Of kInspect: hash the key space there, to compare it with that of other machines.
   std::optional<etcd::CommonRevision> hash_at;
-  // Of kPlan, kRehearse and kApply.
+  // Of kPlan and kApply.
   ChangeRequest change;
   // Of kReadOnlyTask: what is to be done while the data directory is open, on the view of a disk;
   // it must not write. Gives one line for the stage.

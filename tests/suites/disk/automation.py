@@ -17,8 +17,7 @@ from etcdlab import process, versions
 from etcdlab.serial_line import SerialLine
 
 CLIENT = os.path.realpath(os.path.join(HERE, "..", "..", "..", "image", "rescue-client"))
-RELEASED = os.path.realpath(os.path.join(HERE, "..", "..", "released"))
-FIRST_RELEASE = "ed39af6"
+NEWEST_RELEASE = os.path.realpath(os.path.join(HERE, "..", "..", "released", "newest"))
 PATIENCE = 400   # seconds, on a busy machine
 GUEST_SECONDS = 1200
 ELSEWHERE = "00000000-0000-4000-8000-000000000000"
@@ -259,6 +258,7 @@ def _refused(bench, line, image):
     line.raw("a record of 2 MiB", b"\x1e" + b"x" * (2 << 20) + b"\n", -32600, "record-too-long")
     line.raw("a misplaced secret", _call_record("inspect", {"a": {"secret": "hunter2"}}), -32602, "bad-secret")
     line.call("an unknown method", 2, "explode", "method not found")
+    line.call("a method of version 1", 2, "apply", "call run", **good)
     line.call("power without action", 2, "power", "action")
     line.call("power off what is no appliance", 7, "power", "not-an-appliance", action="power-off")
     line.call("run without consent", 2, "run", "consent.luks-uuid: missing", plan="f00d", **disk)
@@ -290,7 +290,7 @@ def jobs(bench):
         _deserted(bench, line, consent)
         line.job("the same again", 0, "nothing to do", secret_file=bench.secret, consent=consent)
         _step_by_step(bench, line, consent)
-        _former_clients(bench, line, consent)
+        _released_client(bench, line, consent)
         line.call("power off", 0, "power", action="power-off")
         return line
 
@@ -312,21 +312,10 @@ def _step_by_step(bench, line, consent):
     line.call("verify", 0, "verify", "leads_alone", **secret)
 
 
-def _former_clients(bench, line, consent):
-    """Those of former releases do what they did, the first one also in its own steps."""
-    secret = {"secret_file": bench.secret}
-    for archive in sorted(os.listdir(RELEASED)):
-        if not archive.endswith(".tar.xz"):
-            continue
-        subprocess.run(["tar", "-xf", os.path.join(RELEASED, archive), "-C", bench.work, "rescue-client"], check=True)
-        line.program = bench.path("rescue-client")
-        if archive.startswith(FIRST_RELEASE):
-            line.call("unlock", 0, "unlock", '"exit_code": 0', **secret)
-            line.call("undo in an open job", 0, "undo", consent=consent)
-            plan = line.call("plan of an open job", 0, "plan", strategy="restore")["plan"]
-            line.call("apply", 0, "apply", "applied", consent=consent, plan=plan["fingerprint"])
-            line.call("seal", 0, "seal", "header_identical")
-        line.job("a job by the client of " + archive, 0, "nothing to do", consent=consent, **secret)
+def _released_client(bench, line, consent):
+    subprocess.run(["tar", "-xf", NEWEST_RELEASE, "-C", bench.work, "rescue-client"], check=True)
+    line.program = bench.path("rescue-client")
+    line.job("a job by the client of the newest release", 0, "nothing to do", consent=consent, secret_file=bench.secret)
     line.program = CLIENT
 
 

@@ -194,6 +194,27 @@ def never_waits_in_silence(bench):
     return "nine ends, each with its reason"
 
 
+def names_the_right_client(bench):
+    """The server's state is rewritten on its way. The client sends nothing but `status` to an image that it cannot use."""
+    with open(bench.path("job.json"), "w") as file:
+        json.dump({"disk": {"path": bench.path("absent.img")}, "consent": {"uuid": "00000000-0000-4000-8000-000000000000"}}, file)
+    secret = ["--secret", bench.other_secret]
+    commands = (["rescue", *secret], ["job", "job.json", *secret], ["call", "inspect", *secret], ["watch"])
+    meetings = [(f's/"protocol":2/"protocol":{version}/', words) for version in (1, 3) for words in commands]
+    meetings.append(('s/"examines":true,//', commands[0]))
+    for rewrite, words in meetings:
+        address = "exec:" + shlex.join(["sh", "-c", 'tee sent | "$0" serve | sed -u "$1"', bench.program, rewrite])
+        client = subprocess.Popen([*CLIENT, address, *words], cwd=bench.work, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                                  stderr=subprocess.STDOUT, text=True)
+        said = " ".join(client.communicate()[0].split())
+        check(client.returncode == 7 and "Use the rescue-client of the release that the image comes from" in said,
+              f"{words[0]} with {rewrite}: exit {client.returncode}: {said}")
+        with open(bench.path("sent")) as file:
+            methods = set(re.findall(r'"method":"(\w+)"', file.read()))
+        check(methods == {"status"}, f"{words[0]} with {rewrite} has called {methods}")
+    return f"{len(meetings)} refusals"
+
+
 def quotes_only_messages(_bench):
     """Each console prints a message, and then something that is not worth quoting. It prints its parts separately."""
     message = b"Loading Linux"
@@ -232,6 +253,7 @@ def quotes_only_messages(_bench):
 
 
 ALL = {
+    "client-names-the-right-client": names_the_right_client,
     "client-quotes-only-messages": quotes_only_messages,
     "client-never-waits-in-silence": never_waits_in_silence,
     "client-survives-dropped-connections": survives_dropped_connections,

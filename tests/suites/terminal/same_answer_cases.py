@@ -216,23 +216,18 @@ def sealed_without_a_pin(names, bench):
     return "refused with --tpm, and offered with the master secret"
 
 
-def other_releases(has_backup, bench):
-    """The released client still gets its plan. For an older image, which lacks `examines`, the new client looks for another field."""
-    images = [aged_scenes.disk(bench, name) for name in ["corrupt"] + ["old-backup"] * has_backup]
-    subprocess.run(["tar", "-xf", os.path.join(REPOSITORY, "tests/released/c81963c5.tar.xz"), "-C", bench.work, "rescue-client"], check=True)
-    with open(CLIENT[1], encoding="utf-8") as source, open(bench.path("without-examine"), "w", encoding="utf-8") as copy:
-        copy.write(source.read().replace('"examines"', '"absent"'))
-    rescue = ["rescue", "--secret", bench.secret, "--power-off"]
+def released_client(bench):
+    """The client of the newest release rescues with this image."""
+    images = [aged_scenes.disk(bench, name) for name in ("corrupt", "old-backup")]
+    subprocess.run(["tar", "-xf", os.path.join(REPOSITORY, "tests/released/newest"), "-C", bench.work, "rescue-client"], check=True)
+    client = bench.path("rescue-client")
 
     def talk(address):
-        if has_backup:
-            text = converse(address, rescue, 7, script=bench.path("without-examine"))
-            check("needs its wizard" in text, text)
-        text = converse(address, rescue, 0, (PROMPT, "accept\r"), script=bench.path("rescue-client" if has_backup else "without-examine"))
+        text = converse(address, ["rescue", "--secret", bench.secret, "--power-off"], 0, (PROMPT, "accept\r"), script=client)
         check(SUCCESS in text, text)
 
     bench.guest_with_line(WIZARD, talk, *images, seconds=in_guest.PLAY_SECONDS)
-    return "rescued from its own data"
+    return "rescued"
 
 
 def by_a_program(bench):
@@ -273,6 +268,5 @@ ALL = {
     "guided-sealed-is-enough": sealed_is_enough,
     "guided-sealed-target": functools.partial(sealed_without_a_pin, ["stale", "new-backup"]),
     "guided-sealed-source": functools.partial(sealed_without_a_pin, ["corrupt-unencrypted", "stale"]),
-    "guided-released-client": functools.partial(other_releases, True),
-    "guided-older-image": functools.partial(other_releases, False),
+    "guided-released-client": released_client,
 }
