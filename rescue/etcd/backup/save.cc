@@ -34,25 +34,6 @@ void NoteTail(const etcd::Findings& findings, SavedSnapshot& saved) {
   saved.may_write = findings.tail.may_write;
 }
 
-Status RefuseTail(const SavedSnapshot& saved) {
-  if (!saved.log_known) {
-    return Fail(ErrorKind::kRefused, "tail-not-in-snapshot",
-                "cannot save a snapshot with --with-tail: the WAL is unreadable, so its unapplied "
-                "entries are unknown",
-                "inspect the data directory, or omit --with-tail to save only the database");
-  }
-  if (saved.entries == 0) return {};
-  return Fail(ErrorKind::kRefused, "tail-not-in-snapshot",
-              fmt::format("cannot save a snapshot with --with-tail: entries {} to {} ({}) "
-                          "exist only in the WAL, and a snapshot cannot contain WAL entries",
-                          saved.first_index, saved.last_index,
-                          saved.may_write == 0
-                              ? "which write no keys"
-                              : fmt::format("of which {} may write keys", saved.may_write)),
-              "recover the member with apply, start etcd and run `etcdctl snapshot save`; or omit "
-              "--with-tail to save a snapshot without these entries");
-}
-
 // The database may be right in these cases, so they do not prevent a snapshot.
 std::string DoubtAbout(const etcd::Findings& findings, const SaveRequest& request) {
   if (!request.check_backend)
@@ -189,7 +170,6 @@ Result<SavedSnapshot> SaveSnapshot(
   saved.out = request.out;
   saved.doubt = DoubtAbout(findings, request);
   NoteTail(findings, saved);
-  if (request.with_tail) RETURN_IF_ERROR(RefuseTail(saved));
   ASSIGN_OR_RETURN(const auto backend, files.Open(findings.backend_path));
   // The pages in use, as bbolt's Tx.WriteTo copies them (tx.go): what lies after is allocated
   // ahead.

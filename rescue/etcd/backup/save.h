@@ -14,7 +14,6 @@ namespace rescue::backup {
 
 struct SaveRequest {
   std::string out;            // on this machine; must not exist
-  bool with_tail = false;     // refuse when entries are in the log only
   bool check_backend = true;  // first check every page, and compare the database with the WAL
 };
 
@@ -39,8 +38,7 @@ struct SavedSnapshot {
 std::string DescribeTornDatabase(const etcd::Findings& findings);
 
 // Writes to OUT.part, flushes, renames: OUT is whole or not there. Errors: kUsage "exists",
-// "not-found"; kDataDamaged "backend-damaged"; kRefused "no-space", "tail-not-in-snapshot" (with
-// `with_tail`: a snapshot holds the backend only; says which entries it would lack).
+// "not-found"; kDataDamaged "backend-damaged"; kRefused "no-space".
 Result<SavedSnapshot> SaveSnapshot(
     const FileView& data, const SaveRequest& request,
     const std::function<void(std::uint64_t, std::uint64_t)>& progress);

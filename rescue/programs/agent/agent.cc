@@ -3,7 +3,7 @@
 #include "rescue/common/base/exception.h"
 #include "rescue/common/base/rescue_image.h"
 #include "rescue/programs/agent/arguments.h"
-#include "rescue/programs/shared/at_boot.h"
+#include "rescue/programs/agent/at_boot.h"
 #include "rescue/programs/shared/run_job.h"
 #include "rescue/programs/shared/serve_rpc.h"
 #include "tui/wizard.h"
@@ -39,11 +39,11 @@ int Run(const Arguments& arguments) {
     case Verb::kServe:
       return cli::ServeRpc(service, arguments.port);
     case Verb::kFetchJob:
-      return cli::Finish(cli::FetchJob(arguments.to));
+      return cli::Finish(FetchJob(arguments.to));
     case Verb::kWatchButtons:
-      return cli::Finish(cli::WatchPowerButton());
+      return cli::Finish(WatchPowerButton());
     case Verb::kPowerOff:
-      return cli::Finish(cli::PowerOff());
+      return cli::Finish(PowerOff());
     case Verb::kVersion:
       return Print("etcd-rescue-agent " RESCUE_VERSION);
     case Verb::kHelp:

@@ -4,7 +4,6 @@
 
 #include "rescue/common/base/json.h"
 #include "rescue/common/base/rescue_image.h"
-#include "rescue/programs/shared/at_boot.h"
 #include "rescue/programs/shared/repeat_result.h"
 #include "rescue/programs/shared/secret_option.h"
 #include "rescue/repair/report/image_hints.h"
@@ -16,12 +15,12 @@ namespace {
 
 // By its descriptor: ssh gives a socket, which cannot be opened as /dev/stdin.
 Result<std::optional<Bytes>> ReadInput() {
-  Bytes text(kLargestJob + 1);
+  Bytes text(unattended::kLargestJob + 1);
   const ssize_t size = ReadFrom(STDIN_FILENO, text);
   if (size < 0) return FailErrno("read", "standard input", errno);
-  if (static_cast<std::uint64_t>(size) > kLargestJob) {
+  if (static_cast<std::uint64_t>(size) > unattended::kLargestJob) {
     return Fail(ErrorKind::kUsage, "bad-job",
-                "standard input is larger than the limit of " + FormatSize(kLargestJob));
+                "standard input is larger than the limit of " + FormatSize(unattended::kLargestJob));
   }
   text.resize(static_cast<std::size_t>(size));
   return std::optional(std::move(text));
@@ -98,7 +97,7 @@ Result<Bytes> ReadJobFile(const std::vector<std::string>& files) {
     return path == "-" || ::access(path.c_str(), F_OK) == 0 || errno != ENOENT;
   });
   const std::string& path = there == files.end() ? files.front() : *there;
-  auto text = path == "-" ? ReadInput() : ReadSmallFile(path, kLargestJob);
+  auto text = path == "-" ? ReadInput() : ReadSmallFile(path, unattended::kLargestJob);
   if (text && *text) return **std::move(text);
   return Fail(ErrorKind::kUsage, "bad-job",
               fmt::format("cannot read the job: {}",

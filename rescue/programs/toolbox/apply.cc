@@ -2,7 +2,6 @@
 #include <fstream>
 
 #include "rescue/common/base/json.h"
-#include "rescue/programs/shared/at_boot.h"
 #include "rescue/programs/toolbox/conversation.h"
 
 namespace rescue::cli {
@@ -18,7 +17,7 @@ Status TakePlan(RescueWords& words, std::vector<std::string>& line) {
     return {};
   }
   const std::string file = places.directories.front();
-  const auto text = ReadSmallFile(file, kLargestJob);
+  const auto text = ReadSmallFile(file, unattended::kLargestJob);
   if (!text && std::ifstream(file).peek() == '{') return Fail(text.error());
   if (!text || !*text || !AsText(**text).starts_with('{')) return {};
   auto document = ParseJson(AsText(**text));

@@ -178,11 +178,6 @@ TEST_CASE("WhatIsOnlyInTheLogIsSaidAndNeverHidden") {
   CHECK(tail["entries"] == 96);
   CHECK(tail["first_index"] == 2272);
   CHECK(tail["last_index"] == 2367);
-  const auto refused =
-      Ask({"snapshot", "save", "--data-dir", survivor.data(), "--out", out + "2", "--with-tail"});
-  CHECK(refused.status == 7);
-  CHECK(refused.document["error"]["code"] == "tail-not-in-snapshot");
-  CHECK_FALSE(fs::exists(out + "2"));
 }
 
 TEST_CASE("AllOfThemHaveHelpWithExamples") {

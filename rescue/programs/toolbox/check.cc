@@ -47,7 +47,7 @@ nlohmann::json JsonOfCheck(const CheckedEtcd& one, const Status& status) {
   if (one.ready && !one.ready->is_secret_only) {
     document["diagnosis"] = causes::ToJson(one.ready->diagnosis);
   }
-  if (status) document["exit"] = document["exit_code"] = one.concerns() > 0 ? 1 : 0;
+  if (status) document["exit"] = one.concerns() > 0 ? 1 : 0;
   return document;
 }
 

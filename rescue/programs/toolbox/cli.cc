@@ -76,11 +76,6 @@ std::vector<std::string> ReadWords(int argc, const char* const* argv) {
     typed.erase(typed.begin());
     typed.emplace_back("--help");
   }
-  for (const auto& option : session::kFormerOptions) {
-    if (std::erase(typed, option.name) == 0) continue;
-    Console(STDERR_FILENO)
-        .Line(fmt::format("note: {} no longer has any effect: {}", option.name, option.why));
-  }
   NameDirectoryAfterUrls(typed);
   return typed;
 }
@@ -196,7 +191,7 @@ void Declare(CLI::App& app, bool all, std::function<int(const Typed&)>& chosen) 
         kCompareCommand}},
       {"Backups", {kBackupsCommand, kSnapshotSaveCommand, kInitializeCommand}},
       {"Disks", {kWizardCommand, kDisksCommand}},
-      {"", {kWatchButtonsCommand, kPowerOffCommand, kReadStoreCommand, kFetchJobCommand}},
+      {"", {kReadStoreCommand}},
       {"Jobs", {kRunCommand, kServeCommand, kSealSecretCommand, kDeriveKeyCommand}}};
   for (const auto& [group, commands] : groups) {
     for (const Command& command : commands) {
@@ -244,7 +239,7 @@ Status RefuseStandIns(const CLI::App& app) {
 
 // The wizard and the server have a terminal to themselves, and so has a job with consoles.
 bool ShowsProgress(const std::vector<std::string>& typed) {
-  constexpr std::string_view kCommands[] = {"wizard", "serve", "internal"};
+  constexpr std::string_view kCommands[] = {"wizard", "serve"};
   constexpr std::string_view kOptions[] = {"--json", "--progress", "--console"};
   return !compat::Contains(kCommands, typed.front()) &&
          std::ranges::none_of(typed, [&](std::string_view word) {

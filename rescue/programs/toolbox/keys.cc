@@ -34,10 +34,6 @@ struct KeysCommand {
                   "show what uses space in the database; counts keys and bytes for each prefix, or "
                   "for each directory under --prefix, and works while etcd is running")
         ->excludes("--values", "--rev", "--start-key");
-    Group(command, "Selection", /*for_experts=*/true);
-    command.add_option("--from", start_key, "the former name of --start-key")
-        ->type_name("KEY")
-        ->excludes("--usage", "--start-key");
   }
   int Run(const Typed&) const {
     if (usage) {

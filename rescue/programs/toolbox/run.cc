@@ -3,38 +3,12 @@
 #include <iostream>
 
 #include "rescue/common/base/json.h"
-#include "rescue/common/base/text_encoding.h"
 #include "rescue/programs/shared/run_job.h"
 #include "rescue/programs/toolbox/job_console.h"
 #include "rescue/repair/report/report.h"
 
 namespace rescue::cli {
 namespace {
-
-// Releases before this one take a UUID as it stands: "UUID=..." is no disk's to them, and the image
-// that the job is for may be older than the program that checks it.
-Status CheckSpelling(std::string_view text, const unattended::Job& job) {
-  const std::string& uuid = job.request.disk->consent_uuid;
-  const auto is_same = [](unsigned char a, unsigned char b) {
-    return std::tolower(a) == std::tolower(b);
-  };
-  const std::string plain = PlainText(text);
-  const std::string wanted = fmt::format("\"{}\"", uuid);
-  const bool is_plain = !std::ranges::search(plain, wanted, is_same).empty();
-  const bool is_yaml = !Trimmed(text).starts_with('{');  // which they do not take at all
-  if (uuid.empty() || is_plain || is_yaml) return {};
-  return Fail(ErrorKind::kUsage, "bad-job",
-              fmt::format("invalid job: consent.luks-uuid: older etcd-rescue releases do not "
-                          "accept this UUID format; write exactly {}",
-                          uuid));
-}
-
-Result<unattended::Job> ReadAndCheck(const std::vector<std::string>& files) {
-  ASSIGN_OR_RETURN(const Bytes text, ReadJobFile(files));
-  ASSIGN_OR_RETURN(unattended::Job job, unattended::ParseJob(AsText(text)));
-  RETURN_IF_ERROR(CheckSpelling(AsText(text), job));
-  return job;
-}
 
 std::string DescribeJob(const unattended::Job& job) {
   if (job.seal) return "the job is valid, and will seal the secret to the machine's TPM";
@@ -93,7 +67,8 @@ struct RunCommand {
 
  private:
   int Check() const {
-    const auto job = ReadAndCheck(jobs);
+    const Result<Bytes> text = ReadJobFile(jobs);
+    const auto job = text ? unattended::ParseJob(AsText(*text)) : Fail(text.error());
     if (words.json) {
       const Status status = job ? Status() : Fail(job.error());
       return Finish(status, /*has_written=*/false, [&](Console& out) {

@@ -6,15 +6,11 @@ namespace {
 struct SaveCommand {
   PlaceWords places;
   std::string out;  // a new file
-  bool with_tail = false;
 
   void Declare(CLI::App& command) {
     places.Declare(command);
     Group(command, "Backups");
     command.add_option("--out", out, "the snapshot file to create")->required()->type_name("FILE");
-    command.add_flag("--with-tail", with_tail,
-                     "fail if the snapshot would miss the latest writes; a snapshot cannot include "
-                     "entries that exist only in the WAL");
     places.Add(command, session::Option::kReading);
     command.get_option("--quick")->group("Backups");
   }
@@ -28,7 +24,7 @@ struct SaveCommand {
   Result<std::string> Save(const datadir::Target& target, Looking& looking, Found& found) const {
     ASSIGN_OR_RETURN(
         const auto saved,
-        session::SaveSnapshot(target, {out, with_tail, !places.request.quick}, looking.Progress()));
+        session::SaveSnapshot(target, {out, !places.request.quick}, looking.Progress()));
     found.TakeAll(saved);
     return fmt::format("{} written", saved.out);
   }

@@ -54,8 +54,6 @@ struct WizardCommand {
         ->type_name("DEVICE");
     command.add_flag("--appliance", setup.appliance,
                      "run in rescue image mode; the wizard then offers to power off or reboot");
-    // The appliance's own; nobody types it, so no help lists it.
-    command.add_option("--after", setup.after)->group("");
   }
   int Run(const Typed&) const {
     GuardSecrets();

@@ -16,7 +16,7 @@ struct Typed {
 
 struct Command {
   const char* name;      // "snapshot save": in two words
-  const char* help;      // one line; "" for the appliance's own, which no help lists
+  const char* help;      // one line; "" for one that no help lists
   const char* examples;  // below the options
   // Declares the options; what it gives runs the command with them, for its exit code.
   std::function<int(const Typed&)> (*declare)(CLI::App& command);
@@ -30,12 +30,11 @@ std::function<int(const Typed&)> Own(CLI::App& command) {
   return [options](const Typed& typed) { return options->Run(typed); };
 }
 
-// Each stands in the file of its name; those that nobody types in internal.cc.
+// Each stands in the file of its name.
 extern const Command kDiagnoseCommand, kInspectCommand, kPlanCommand, kApplyCommand, kVerifyCommand,
     kUndoCommand, kRejoinCommand, kNextCommand, kReportCommand, kCheckCommand, kDeletedCommand,
     kHashCommand, kStatusCommand, kMembersCommand, kKeysCommand, kCompareCommand, kBackupsCommand,
-    kSnapshotSaveCommand, kInitializeCommand, kWizardCommand, kDisksCommand, kWatchButtonsCommand,
-    kPowerOffCommand, kReadStoreCommand, kFetchJobCommand, kRunCommand, kServeCommand,
+    kSnapshotSaveCommand, kInitializeCommand, kWizardCommand, kDisksCommand, kReadStoreCommand, kRunCommand, kServeCommand,
     kSealSecretCommand, kDeriveKeyCommand;
 
 inline constexpr const char* kOutput = "Output";

@@ -60,32 +60,6 @@ json HeaderJson(const disk::Header& header) {
   return document;
 }
 
-// About how long it takes to try all key slots. cryptsetup's defaults are meant to take 2 s: 4
-// passes of argon2 over 1 GiB by 4 threads, or about 4 million rounds of PBKDF2.
-double UnlockSeconds(const disk::Header& header) {
-  double seconds = 0;
-  for (const disk::KeySlot* slot : disk::UsableKeySlots(header)) {
-    const disk::KeyDerivation& work = slot->derivation;
-    const auto passes = static_cast<double>(work.iterations);
-    seconds += work.memory_kib == 0
-                   ? passes / 2e6
-                   : passes * static_cast<double>(work.memory_kib) /
-                         (524288.0 * static_cast<double>(std::max<std::uint64_t>(work.threads, 1)));
-  }
-  return seconds;
-}
-
-// What the first release printed (report.h).
-void AddFormerNames(const DiskFacts& facts, json& document) {
-  const bool is_unsafe = facts.boot.answer == BootSafety::Answer::kNo;
-  document["boot_safe"] = facts.boot.answer == BootSafety::Answer::kYes;
-  document["boot_unsafe_reason"] =
-      is_unsafe ? fmt::format("{}", fmt::join(facts.boot.because, "; ")) : "";
-  if (facts.cost && facts.found.inside.header) {
-    document["unlock"]["seconds"] = UnlockSeconds(*facts.found.inside.header);
-  }
-}
-
 std::string_view BasisText(BootSafety::Basis basis) {
   return WordFor(basis, {"only the LUKS header was checked", "only the LUKS header was checked",
                          "the LUKS header, token, file system, free space and node state meet the "
@@ -143,7 +117,6 @@ json ToJson(const DiskFacts& facts) {
   if (preparation.changes_disk() || preparation.full || !preparation.corrupt.empty()) {
     document["preparation"] = ToJson(preparation);
   }
-  AddFormerNames(facts, document);
   return document;
 }
 

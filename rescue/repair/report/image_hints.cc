@@ -141,8 +141,7 @@ constexpr ImageHint kImageHints[] = {
     {"snapshot-hash-*", kReplace,
      "copy the backup again, or choose another one; as a last resort, ignore the checksum in the "
      "settings[ (<--accept-hash-mismatch>)]"},
-    {"snapshot-not-* snapshot-truncated snapshot-damaged object-* full-short another-past "
-     "tail-not-in-snapshot",
+    {"snapshot-not-* snapshot-truncated snapshot-damaged object-* full-short another-past",
      kReplace, "copy the backup again, or choose another one"},
     {"different-clusters no-survivor survivors-diverge would-lose-writes bad-summary", kReplace,
      "attach only disks of one cluster, and choose among them in the wizard, or restore a backup"},

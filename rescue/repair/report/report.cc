@@ -288,14 +288,13 @@ json FrameJson(std::string_view command, const Status& status) {
                    {"command", command},
                    {"ok", status.has_value()},
                    {"exit", status ? 0 : static_cast<int>(status.error().kind)}};
-  document["exit_code"] = document["exit"];  // its former name
   if (!status) document["error"] = rescue::ToJson(status.error());
   return document;
 }
 
 json PlanJson(const Outcome& outcome) {
   json document = etcd::ToJson(*outcome.plan);
-  document["next_steps"] = TextsOf(NextSteps(outcome));  // their former place
+  document["next_steps"] = TextsOf(NextSteps(outcome));
   if (!outcome.ways_out.empty()) document["ways_out"] = ToJson(outcome.ways_out);
   return document;
 }
@@ -310,7 +309,7 @@ json ToJson(const Command& command, const Outcome& outcome, const Status& status
   json document = FrameJson(Name(command), status);
   if (command == Command::kDiagnose && status && outcome.diagnosis &&
       !outcome.diagnosis->is_healthy()) {
-    document["exit"] = document["exit_code"] = 1;
+    document["exit"] = 1;
   }
   json stages = json::array();
   for (const auto& stage : outcome.stages) {

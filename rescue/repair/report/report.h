@@ -12,8 +12,7 @@
 namespace rescue::report {
 
 // What every JSON answer begins with: "version", "command", "ok", "exit" and, of a failure, "error"
-// with "code", "message" and "hint". What the first release called something else, or had in
-// another place, is there under both names for as long as the version is 1.
+// with "code", "message" and "hint".
 nlohmann::json FrameJson(std::string_view command, const Status& status);
 nlohmann::json PlanJson(const Outcome& outcome);
 

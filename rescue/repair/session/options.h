@@ -92,18 +92,6 @@ std::span<const Option> AllOptions();
 // accepted.
 Status AcceptByName(std::string_view name, Request& request);
 
-// What the first release could be asked for, and nothing needs any more: scripts and jobs still say
-// it. It is accepted and changes nothing, which they are told.
-struct FormerOption {
-  std::string_view name;   // on the command line
-  std::string_view field;  // of a job
-  std::string_view why;
-};
-inline constexpr FormerOption kFormerOptions[] = {
-    {"--discard-old", "backup.discard-old", "old data is never deleted"},
-    {"--pcr7", "seal.pcr7",
-     "the secret is always bound to the Secure Boot state if Secure Boot is enabled"}};
-
 // Puts what was typed into a form where it belongs: "yes" for a flag, one of its words, a number,
 // peer URLs with commas between them. Errors (kUsage) say what is wrong with it.
 Status SetOption(const Slot& slot, std::string_view text);

@@ -72,6 +72,11 @@ constexpr JobField kJobFields[] = {
      [](Job& job) -> Slot { return EndWords(job.at_failure); }},
 };
 
+// Stored jobs may have these fields, each with the reason why it has no effect.
+constexpr std::pair<std::string_view, std::string_view> kIgnoredFields[] = {
+    {"backup.discard-old", "old data is never deleted"},
+    {"seal.pcr7", "the secret is always bound to the Secure Boot state if Secure Boot is enabled"}};
+
 // act(field, help, slot) for every field of a job.
 template <typename Act>
 Status ForEachField(Job& job, const Act& act) {
@@ -88,9 +93,8 @@ Status ForEachField(Job& job, const Act& act) {
   std::string schema;
   RETURN_IF_ERROR(act("$schema", "location of this JSON schema, for use by text editors", &schema));
   bool ignored = false;
-  for (const session::FormerOption& option : session::kFormerOptions) {
-    RETURN_IF_ERROR(
-        act(option.field, fmt::format("no longer has any effect: {}", option.why), &ignored));
+  for (const auto& [field, why] : kIgnoredFields) {
+    RETURN_IF_ERROR(act(field, fmt::format("no longer has any effect: {}", why), &ignored));
   }
   return {};
 }
@@ -490,9 +494,9 @@ Result<Job> ReadJob(const json& document, JobUse use, session::Request said) {
         if (value == nullptr || IsNoToken(field, *value)) return {};
         return std::visit(FieldReader{field, *value}, slot);
       }));
-  for (const session::FormerOption& option : session::kFormerOptions) {
-    if (FindField(document, option.field) == nullptr) continue;
-    job.notes.push_back(fmt::format("{} no longer has any effect: {}", option.field, option.why));
+  for (const auto& [field, why] : kIgnoredFields) {
+    if (FindField(document, field) == nullptr) continue;
+    job.notes.push_back(fmt::format("{} no longer has any effect: {}", field, why));
   }
   if (job.seal) job.seal->disk_key = LowerCase(job.seal->disk_key);
   RETURN_IF_ERROR(CheckTogether(document, job, use));

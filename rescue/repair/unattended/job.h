@@ -18,6 +18,9 @@
 
 namespace rescue::unattended {
 
+// In bytes. No job is near it; what is larger is something else.
+inline constexpr std::uint64_t kLargestJob = kMiB;
+
 // What is sealed, and where the blob is kept.
 struct SealJob {
   enum class To { kConsole, kNv, kEsp };

@@ -4,10 +4,7 @@
 
 #include "rescue/common/base/base.h"
 
-namespace rescue::cli {
-
-// In bytes. No job is near it; what is larger is something else.
-inline constexpr std::uint64_t kLargestJob = kMiB;
+namespace rescue::agent {
 
 // Whether an open input device (struct input_event, linux/input.h) has reported that a power key
 // went down; reads what there is. Errors: the device is gone.
@@ -23,4 +20,4 @@ Status PowerOff();
 // Puts the job from the ESP, if there is one, where systemd's conditions see it.
 Status FetchJob(const std::string& to);
 
-}  // namespace rescue::cli
+}  // namespace rescue::agent

@@ -1,4 +1,4 @@
-#include "rescue/programs/shared/at_boot.h"
+#include "rescue/programs/agent/at_boot.h"
 
 #include <fcntl.h>
 #include <linux/input.h>
@@ -10,9 +10,10 @@
 #include "rescue/common/base/rescue_image.h"
 #include "rescue/common/base/unique_fd.h"
 #include "rescue/common/base/whole_file.h"
+#include "rescue/repair/unattended/job.h"
 #include "rescue/unlock/secret/tpm_places.h"
 
-namespace rescue::cli {
+namespace rescue::agent {
 namespace {
 
 bool HasPowerKey(int device) {
@@ -86,10 +87,10 @@ Status FetchJob(const std::string& to) {
   RETURN_IF_ERROR(CheckIsAppliance());
   const auto esp = secret::FindEsp();
   if (!esp) return {};
-  ASSIGN_OR_RETURN(const auto job, secret::ReadFromEsp(*esp, secret::kJobOnEsp, kLargestJob));
+  ASSIGN_OR_RETURN(const auto job, secret::ReadFromEsp(*esp, secret::kJobOnEsp, unattended::kLargestJob));
   if (!job) return {};
   // Whoever sees the name sees a whole job.
   return WriteWhole(to, *job, /*replace=*/true);
 }
 
-}  // namespace rescue::cli
+}  // namespace rescue::agent

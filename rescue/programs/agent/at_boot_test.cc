@@ -1,4 +1,4 @@
-#include "rescue/programs/shared/at_boot.h"
+#include "rescue/programs/agent/at_boot.h"
 
 #include <fcntl.h>
 #include <linux/input.h>
@@ -7,10 +7,9 @@
 #include <fstream>
 
 #include "rescue/common/base/unique_fd.h"
-#include "rescue/programs/toolbox/run_program_testing.h"
 #include "tests/support/fixtures.h"
 
-namespace rescue::cli {
+namespace rescue::agent {
 namespace {
 
 struct Keyboard {
@@ -61,5 +60,12 @@ TEST_CASE("PowersOffNothingButTheAppliance") {
   CHECK_FALSE(CheckIsAppliance("/no/such/os-release").has_value());
 }
 
+TEST_CASE("TheJobOnTheEspIsForTheApplianceOnly") {
+  const rescue::testing::TemporaryDirectory directory;
+  const auto to = directory.path() / "job.json";
+  CHECK(FetchJob(to.string()).error().code == "not-the-appliance");
+  CHECK_FALSE(std::filesystem::exists(to));
+}
+
 }  // namespace
-}  // namespace rescue::cli
+}  // namespace rescue::agent
