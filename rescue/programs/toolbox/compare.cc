@@ -83,7 +83,16 @@ Result<ReportFile> ReadReportFile(const std::string& path) {
         !file.member->is_repairable && ValueAt(*document, "/survivor").is_null();
     if (!file.member->has_data || is_unreadable) return file;
   }
-  auto summary = etcd::ReadSummary(ValueAt(*document, "/survivor"));
+  const nlohmann::json& survivor = ValueAt(*document, "/survivor");
+  auto summary = etcd::ReadSummary(survivor);
+  // Without samples, even two equal copies would look like different histories.
+  if (!survivor.contains("samples") && (summary || ValueAt(*document, "/ok") == true)) {
+    return Fail(
+        ErrorKind::kUsage, "bad-summary",
+        fmt::format("cannot compare {}: the report has no samples of the member's history", path),
+        "save a new report on that node with `diagnose --json`; early releases and other commands "
+        "record none");
+  }
   if (!summary) return refuse("survivor", summary.error());
   summary->label = path;
   if (const auto& stop = ValueAt(*document, "/taken_over/stop"); stop.is_string()) {
