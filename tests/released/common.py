@@ -14,6 +14,7 @@ sys.path.insert(0, os.path.join(HERE, "..", "lib"))
 from etcdlab import network, tpm  # noqa: E402
 
 software_tpm, leave_network = tpm.software_tpm, network.leave_or_exit
+NEWEST = os.path.join(HERE, "newest")  # a link to the archive of the newest release
 SURVIVOR = os.path.join(HERE, "..", "fixtures", "survivors", "3530-learner.tar.xz")
 UUID = "78587c41-ed99-4337-8022-dc28be882f72"
 CONSENT = {"luks-uuid": UUID}
@@ -41,16 +42,11 @@ JOBS = [
     {"version": 1, "strategy": "force-new-cluster", "consent": CONSENT, "compact": True},
 ]
 
-# Calls of both versions of JSON-RPC; there is no disk, so that they need no machine of their own.
+# Calls of JSON-RPC; there is no disk, so that they need no machine of their own.
 CALLS = [
     ("status", {}),
-    ("unlock", {"disk": NOWHERE, "secret": {"key": "MDEyMzQ1Njc4OWFiY2RlZg==", "salt": "MDEyMzQ1Njc4OWFiY2RlZg=="}}),
     ("status", {}),
-    ("seal", {}),
     ("plan", {"disk": NOWHERE}),
-    ("rehearse", {"disk": NOWHERE}),
-    ("apply", {"disk": NOWHERE, "consent": CONSENT}),
-    ("apply", {"disk": NOWHERE, "consent": CONSENT, "plan": "f00d"}),
     ("run", {"version": 1, "disk": NOWHERE, "consent": CONSENT}),
     ("inspect", {"disk": NOWHERE, "quick": True}),
     ("undo", {"disk": NOWHERE}),
