@@ -83,7 +83,7 @@ Result<CheckReport> Check(const ReadableFile& file, const CheckOptions& options)
                       ? SurveyEdits(*surveyed, meta, options, *edits, earlier->table.pages(), table)
                       : Survey(*surveyed, meta, options, table));
   VerifyTree(file, options, table, report);
-  RETURN_IF_ERROR(VerifyFreelist(file, options, table, report));
+  VerifyFreelist(file, options, table, report);
   CountPages(table, options, report);
 
   // Reading may have revealed destroyed sectors, which are part of the version.

@@ -323,23 +323,23 @@ class FreelistVerifier {
                    CheckReport& report)
       : file_(file), options_(options), table_(table), report_(report), meta_(report.meta) {}
 
-  Status Run() {
+  void Run() {
     const std::uint64_t page = meta_.freelist_page;
     if (page < 2 || page >= meta_.high_water_mark) {
       Problem(page, fmt::format("the freelist is outside the valid page range, 2 to {}",
                                 meta_.high_water_mark - 1));
-      return {};
+      return;
     }
     const std::uint64_t at = page * meta_.page_size;
     const auto bytes = ReadExactly(file_, at, sizeof(PageHeader) + kEntrySize);
     if (!bytes) {
       Problem(page, "the freelist cannot be read: " + bytes.error().message);
-      return {};
+      return;
     }
     ByteReader reader(*bytes);
     const PageInfo info = DecodeHeader(*reader.Read<PageHeader>(), meta_.page_size);
-    if (!HeaderIsSound(info, page)) return {};
-    if (!ClaimPages(info, page)) return {};
+    if (!HeaderIsSound(info, page)) return;
+    if (!ClaimPages(info, page)) return;
 
     // The count has 16 bits; a longer list has it in the first entry (bbolt freelist.go, read).
     const bool elsewhere = info.count == kFreelistCountElsewhere;
@@ -349,14 +349,13 @@ class FreelistVerifier {
       Problem(page, fmt::format("the freelist claims to list {}, which {} not fit in its {} bytes",
                                 Plural(count, "# page", "# pages"), Plural(count, "does", "do"),
                                 info.extent()));
-      return {};
+      return;
     }
     if (const auto marked = MarkEntries(page, at + first, count); !marked) {
       Problem(page, "the freelist cannot be read: " + marked.error().message);
-      return {};
+      return;
     }
     FindLeaks();
-    return {};
   }
 
  private:
@@ -445,10 +444,10 @@ class FreelistVerifier {
 
 }  // namespace
 
-Status VerifyFreelist(const ReadableFile& file, const CheckOptions& options, PageTable& table,
-                      CheckReport& report) {
-  if (report.meta.freelist_page == kNoFreelist) return {};
-  return FreelistVerifier(file, options, table, report).Run();
+void VerifyFreelist(const ReadableFile& file, const CheckOptions& options, PageTable& table,
+                    CheckReport& report) {
+  if (report.meta.freelist_page == kNoFreelist) return;
+  FreelistVerifier(file, options, table, report).Run();
 }
 
 }  // namespace rescue::bolt

@@ -165,9 +165,9 @@ Status SurveyEdits(const ReadableFile& file, const Meta& meta, const CheckOption
 
 // After the tree was verified: the list's own pages, double entries, entries out of range, entries
 // that are in use, and pages that are neither listed nor in use. Adds to the report's problems and
-// marks the list's pages as used. Fails only when the file cannot be read.
-Status VerifyFreelist(const ReadableFile& file, const CheckOptions& options, PageTable& table,
-                      CheckReport& report);
+// marks the list's pages as used.
+void VerifyFreelist(const ReadableFile& file, const CheckOptions& options, PageTable& table,
+                    CheckReport& report);
 
 // Second half of the full check: the tree, from the summaries of the first half.
 

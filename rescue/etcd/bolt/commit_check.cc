@@ -40,14 +40,13 @@ Result<std::vector<HungPage>> LookInto(const ReadableFile& file, const Meta& met
       below.push_back({page.At(i).child, {at.limits.bucket, key, at.limits.until}});
     } else if (page.At(i).is_bucket) {
       ASSIGN_OR_RETURN(const ByteView value, page.Value(i, scratch));
-      ByteReader reader(value);
-      const auto header = reader.Read<BucketHeader>();
-      if (!header) return DamagedPage("the page has a bucket without a header");
-      const std::uint64_t root = header->root_page;
-      if (root != 0) below.push_back({root, {at.limits.bucket + "/" + ToHex(key), {}, {}}});
-      if (root != 0) continue;
-      RETURN_IF_ERROR(LoadedPage::FromImage(
-          std::make_shared<const Bytes>(ToBytes(*reader.Take(reader.left())))));
+      const auto bucket = DecodeBucket(value);
+      if (!bucket) return DamagedPage("the page has a bucket without a header");
+      if (bucket->inline_page) {
+        RETURN_IF_ERROR(LoadedPage::FromImage(bucket->inline_page));
+      } else {
+        below.push_back({bucket->root_page, {at.limits.bucket + "/" + ToHex(key), {}, {}}});
+      }
     }
   }
   const bool ends = page.count() == 0 || at.limits.until.empty() || KeyLess(key, at.limits.until);

@@ -203,19 +203,11 @@ Result<std::optional<Bucket>> Bucket::FindBucket(ByteView name) const {
   if (!found || !found->is_bucket) return std::optional<Bucket>();
   Bucket inner(*file_, meta_);
   inner.path_ = path_.empty() ? Printable(name) : path_ + "/" + Printable(name);
-  ByteReader reader(found->value);
-  const auto header = reader.Read<BucketHeader>();
-  if (!header) {
-    return InBucket(DamagedPage(fmt::format("the bucket header is truncated to {}",
-                                            Plural(found->value.size(), "# byte", "# bytes")))
-                        .error(),
-                    inner.path_);
-  }
-  inner.root_page_ = header->root_page;
-  inner.sequence_ = header->sequence;
-  if (inner.is_inline()) {
-    inner.inline_page_ = std::make_shared<const Bytes>(ToBytes(*reader.Take(reader.left())));
-  }
+  const auto stored = DecodeBucket(found->value);
+  if (!stored) return InBucket(stored.error(), inner.path_);
+  inner.root_page_ = stored->root_page;
+  inner.sequence_ = stored->sequence;
+  inner.inline_page_ = stored->inline_page;
   return std::optional<Bucket>(std::move(inner));
 }
 

@@ -3,7 +3,6 @@
 #include <bit>
 
 #include "rescue/common/base/checksum.h"
-#include "rescue/etcd/bolt/page.h"
 
 namespace rescue::bolt {
 namespace {
@@ -143,11 +142,8 @@ Bytes EncodeMeta(const Meta& meta) {
 
 Result<std::array<MetaSlot, 2>> ReadMetas(const ReadableFile& file) {
   ASSIGN_OR_RETURN(MetaSlot first, ReadSlot(file, 0, 0, 0));
-  if (first) {
-    ASSIGN_OR_RETURN(MetaSlot second, ReadSlot(file, 1, first->page_size, first->page_size));
-    return std::array<MetaSlot, 2>{std::move(first), std::move(second)};
-  }
-  ASSIGN_OR_RETURN(MetaSlot second, ProbeSecond(file));
+  ASSIGN_OR_RETURN(MetaSlot second, first ? ReadSlot(file, 1, first->page_size, first->page_size)
+                                          : ProbeSecond(file));
   return std::array<MetaSlot, 2>{std::move(first), std::move(second)};
 }
 

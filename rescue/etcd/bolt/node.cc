@@ -32,12 +32,6 @@ std::size_t FirstLength(std::span<const Item> items, std::uint64_t page_size) {
   return length;
 }
 
-template <typename T>
-void Put(std::span<std::byte> into, std::uint64_t at, const T& value) {
-  std::memcpy(into.subspan(static_cast<std::size_t>(at)).first(sizeof(T)).data(), &value,
-              sizeof(T));
-}
-
 void PutBytes(std::span<std::byte> into, std::uint64_t at, ByteView bytes) {
   if (bytes.empty()) return;
   std::memcpy(into.subspan(static_cast<std::size_t>(at)).first(bytes.size()).data(), bytes.data(),
@@ -51,7 +45,7 @@ void EncodeInto(std::span<std::byte> into, std::span<const Item> items, bool is_
   header.flags = is_leaf ? kLeafPage : kBranchPage;
   header.count = static_cast<std::uint16_t>(items.size());
   header.overflow = static_cast<std::uint32_t>(overflow);
-  Put(into, 0, header);
+  PutBytes(into, 0, BytesOf(header));
 
   std::uint64_t element_at = sizeof(PageHeader);
   std::uint64_t key_at = sizeof(PageHeader) + items.size() * kElementSize;
@@ -61,9 +55,9 @@ void EncodeInto(std::span<std::byte> into, std::span<const Item> items, bool is_
     if (is_leaf) {
       const auto value_size = static_cast<std::uint32_t>(item.value.size());
       const std::uint32_t flags = item.is_bucket ? kBucketElement : 0;
-      Put(into, element_at, LeafElement{flags, position, key_size, value_size});
+      PutBytes(into, element_at, BytesOf(LeafElement{flags, position, key_size, value_size}));
     } else {
-      Put(into, element_at, BranchElement{position, key_size, item.page});
+      PutBytes(into, element_at, BytesOf(BranchElement{position, key_size, item.page}));
     }
     PutBytes(into, key_at, item.key);
     PutBytes(into, key_at + item.key.size(), item.value);
@@ -125,9 +119,7 @@ std::uint64_t ImageSize(std::span<const Item> items) {
 }
 
 bool FitsInline(const Node& node, std::uint64_t page_size) {
-  if (!node.is_leaf) return false;
-  const auto is_bucket = [](const Item& item) { return item.is_bucket; };
-  if (std::any_of(node.items.begin(), node.items.end(), is_bucket)) return false;
+  if (!node.is_leaf || std::ranges::any_of(node.items, &Item::is_bucket)) return false;
   return ImageSize(node.items) <= page_size / 4;
 }
 
@@ -149,9 +141,7 @@ Bytes EncodePage(std::span<const Item> items, bool is_leaf, std::uint64_t id, st
 }
 
 Bytes EncodeBucket(std::uint64_t root_page, std::uint64_t sequence) {
-  Bytes value(sizeof(BucketHeader));
-  Put(std::span(value), 0, BucketHeader{root_page, sequence});
-  return value;
+  return ToBytes(BytesOf(BucketHeader{root_page, sequence}));
 }
 
 Bytes EncodeInlineBucket(const Node& leaf, std::uint64_t sequence) {
@@ -161,7 +151,8 @@ Bytes EncodeInlineBucket(const Node& leaf, std::uint64_t sequence) {
   return value;
 }
 
-std::uint64_t PageAllocator::Take(std::uint64_t count) {
+// Gives out consecutive pages: the first free run that is long enough, or the high water mark.
+std::uint64_t TreeWriter::Allocate(std::uint64_t count) {
   for (PageRun& run : free_runs_) {
     if (run.count < count) continue;
     run.count -= count;
@@ -222,7 +213,7 @@ Result<std::vector<Item>> TreeWriter::WriteNode(Node& node) {
 
 Result<std::uint64_t> TreeWriter::WritePage(std::span<const Item> items, bool is_leaf) {
   ASSIGN_OR_RETURN(const std::uint64_t count, CountPages(items, page_size_));
-  const std::uint64_t page = allocator_.Take(count);
+  const std::uint64_t page = Allocate(count);
   pages_.emplace(page, EncodePage(items, is_leaf, page, count, page_size_));
   return page;
 }

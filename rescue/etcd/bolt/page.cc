@@ -111,6 +111,20 @@ OverflowState JudgeValue(const PageInfo& info, ByteView bytes, std::uint32_t ind
   return state;
 }
 
+Result<StoredBucket> DecodeBucket(ByteView value) {
+  const auto header = ByteReader(value).Read<BucketHeader>();
+  if (!header) {
+    return DamagedPage(fmt::format("the bucket header is truncated to {}",
+                                   Plural(value.size(), "# byte", "# bytes")));
+  }
+  StoredBucket bucket{header->root_page, header->sequence, nullptr};
+  if (bucket.root_page == 0) {
+    bucket.inline_page =
+        std::make_shared<const Bytes>(ToBytes(value.subspan(sizeof(BucketHeader))));
+  }
+  return bucket;
+}
+
 Result<LoadedPage> LoadedPage::Load(const ReadableFile& file, const Meta& meta,
                                     std::uint64_t page) {
   if (page < 2 || page >= meta.high_water_mark) {

@@ -159,6 +159,14 @@ enum class OverflowState : std::uint8_t {
 // `bytes` is a leaf with its overflow pages, and element `index` is in bounds.
 OverflowState JudgeValue(const PageInfo& info, ByteView bytes, std::uint32_t index);
 
+// The value of a bucket element.
+struct StoredBucket {
+  std::uint64_t root_page = 0;
+  std::uint64_t sequence = 0;
+  std::shared_ptr<const Bytes> inline_page;  // for LoadedPage::FromImage, when root_page is 0
+};
+Result<StoredBucket> DecodeBucket(ByteView value);
+
 // One line about damage, without the page number.
 std::string DescribeDamage(const PageInfo& info, PageDamage damage, std::uint32_t element);
 

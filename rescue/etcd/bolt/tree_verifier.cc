@@ -22,11 +22,6 @@ struct Place {
   int depth = 0;  // levels of this bucket above; 0 for its root page
 };
 
-struct BucketWalk {
-  std::string path;
-  BucketStatistics statistics;
-};
-
 // A branch or leaf in use: from the table, or loaded by itself.
 struct NodeSummary {
   bool is_leaf = false;
@@ -54,60 +49,59 @@ class TreeVerifier {
 
  private:
   void VerifyBucket(std::uint64_t root, std::uint64_t parent, std::string path) {
-    BucketWalk walk{std::move(path), {}};
-    walk.statistics.name = walk.path;
+    BucketStatistics bucket{.name = std::move(path)};
     // Its place in the list is taken before the buckets inside come.
     const std::size_t index = report_.buckets.size();
     const bool listed = index < options_.max_buckets;
-    if (listed) report_.buckets.push_back(walk.statistics);
+    if (listed) report_.buckets.push_back(bucket);
     Place place;
     place.parent = parent;
-    VerifyPage(root, place, walk);
-    if (listed) report_.buckets[index] = std::move(walk.statistics);
+    VerifyPage(root, place, bucket);
+    if (listed) report_.buckets[index] = std::move(bucket);
   }
 
-  void VerifyPage(std::uint64_t page, const Place& place, BucketWalk& walk) {
+  void VerifyPage(std::uint64_t page, const Place& place, BucketStatistics& bucket) {
     if (page < 2 || page >= meta_.high_water_mark) {
       Problem(ProblemKind::kReference, place.parent,
               fmt::format("the page points to page {}, outside the valid range 2 to {}", page,
                           meta_.high_water_mark - 1),
-              place, walk);
+              place, bucket);
       return;
     }
     if (place.depth >= kMaxTreeDepth || level_ >= kMaxLevels) {
       Problem(ProblemKind::kReference, page,
-              fmt::format("is nested more than {} levels deep", level_), place, walk);
+              fmt::format("is nested more than {} levels deep", level_), place, bucket);
       return;
     }
-    if (!Claim(page, place, walk)) return;
-    const auto node = Describe(page, place, walk);
+    if (!Claim(page, place, bucket)) return;
+    const auto node = Describe(page, place, bucket);
     if (!node) return;
     ++level_;
-    VerifyNode(page, *node, place, walk);
+    VerifyNode(page, *node, place, bucket);
     --level_;
   }
 
   // Takes the page and its continuation for this place of the tree. Every page is taken once at
   // most, which also bounds the work on a hostile file.
-  bool Claim(std::uint64_t page, const Place& place, const BucketWalk& walk) {
+  bool Claim(std::uint64_t page, const Place& place, const BucketStatistics& bucket) {
     PageSummary& summary = table_[page];
     if ((summary.flags & PageSummary::kUsed) != 0) {
       Problem(ProblemKind::kReference, page,
               fmt::format("the page is referenced twice, the second time by page {}", place.parent),
-              place, walk);
+              place, bucket);
       return false;
     }
     summary.flags |= PageSummary::kUsed;
-    return ClaimContinuation(page, 1, summary.overflow, place, walk);
+    return ClaimContinuation(page, 1, summary.overflow, place, bucket);
   }
 
   bool ClaimContinuation(std::uint64_t page, std::uint64_t from, std::uint64_t to,
-                         const Place& place, const BucketWalk& walk) {
+                         const Place& place, const BucketStatistics& bucket) {
     for (std::uint64_t i = from; i <= to; ++i) {
       if ((table_[page + i].flags & PageSummary::kUsed) != 0) {
         Problem(ProblemKind::kReference, page,
                 fmt::format("the page overflows into page {}, which is already in use", page + i),
-                place, walk);
+                place, bucket);
         return false;
       }
       table_[page + i].flags |= PageSummary::kUsed;
@@ -117,10 +111,10 @@ class TreeVerifier {
 
   // What the summary says, or a second look at the page itself when it says too little.
   std::optional<NodeSummary> Describe(std::uint64_t page, const Place& place,
-                                      const BucketWalk& walk) {
+                                      const BucketStatistics& bucket) {
     const PageSummary& summary = table_[page];
     if (summary.kind != PageKind::kLeaf && summary.kind != PageKind::kBranch) {
-      return Load(page, place, walk);
+      return Load(page, place, bucket);
     }
     NodeSummary node;
     node.is_leaf = summary.kind == PageKind::kLeaf;
@@ -139,16 +133,17 @@ class TreeVerifier {
     return node;
   }
 
-  std::optional<NodeSummary> Load(std::uint64_t page, const Place& place, const BucketWalk& walk) {
+  std::optional<NodeSummary> Load(std::uint64_t page, const Place& place,
+                                  const BucketStatistics& bucket) {
     auto node = TryLoad(page);
     if (!node) {
-      Problem(ProblemKind::kPage, page, node.error().message, place, walk);
+      Problem(ProblemKind::kPage, page, node.error().message, place, bucket);
       return std::nullopt;
     }
     // Usually claimed already; not when the page could not be read at the first attempt.
     if (!ClaimContinuation(page, table_[page].overflow + std::uint64_t{1}, node->overflow, place,
-                           walk) ||
-        !ContinuationIsReadable(page, node->overflow, place, walk)) {
+                           bucket) ||
+        !ContinuationIsReadable(page, node->overflow, place, bucket)) {
       return std::nullopt;
     }
     return *std::move(node);
@@ -156,13 +151,13 @@ class TreeVerifier {
 
   // Of a long page only the elements were looked at here; the survey saw the rest.
   bool ContinuationIsReadable(std::uint64_t page, std::uint64_t overflow, const Place& place,
-                              const BucketWalk& walk) {
+                              const BucketStatistics& bucket) {
     for (std::uint64_t next = page + 1; next <= page + overflow; ++next) {
       if (table_[next].kind != PageKind::kUnreadable) continue;
       const auto again = ReadExactly(file_, next * meta_.page_size, meta_.page_size);
       if (again) continue;
       Problem(ProblemKind::kPage, page,
-              fmt::format("overflow page {}: {}", next, again.error().message), place, walk);
+              fmt::format("overflow page {}: {}", next, again.error().message), place, bucket);
       return false;
     }
     return true;
@@ -197,28 +192,27 @@ class TreeVerifier {
   }
 
   void VerifyNode(std::uint64_t page, const NodeSummary& node, const Place& place,
-                  BucketWalk& walk) {
-    BucketStatistics& statistics = walk.statistics;
-    ++(node.is_leaf ? statistics.leaf_pages : statistics.branch_pages);
-    statistics.overflow_pages += node.overflow;
-    statistics.depth = std::max(statistics.depth, static_cast<std::uint64_t>(place.depth) + 1);
-    if (node.hides_elements && IsLargeBucket(walk.path))
+                  BucketStatistics& bucket) {
+    ++(node.is_leaf ? bucket.leaf_pages : bucket.branch_pages);
+    bucket.overflow_pages += node.overflow;
+    bucket.depth = std::max(bucket.depth, static_cast<std::uint64_t>(place.depth) + 1);
+    if (node.hides_elements && IsLargeBucket(bucket.name))
       Flaw(page, "its header counts fewer elements than it holds");
     if (node.count == 0) {
       if (place.depth == 0) return;  // an empty bucket
       Problem(ProblemKind::kReference, page,
               fmt::format("the page is an empty leaf page under page {}", place.parent), place,
-              walk);
+              bucket);
       return;
     }
-    VerifyLimits(page, node, place, walk);
+    VerifyLimits(page, node, place, bucket);
     if (!node.is_leaf) {
-      VerifyChildren(page, node, place, walk);
+      VerifyChildren(page, node, place, bucket);
       return;
     }
-    statistics.keys += node.count;
-    if (node.has_buckets) VerifyBucketsIn(page, place, walk);
-    if (options_.records != nullptr) VerifyRecordsOf(page, place, walk);
+    bucket.keys += node.count;
+    if (node.has_buckets) VerifyBucketsIn(page, place, bucket);
+    if (options_.records != nullptr) VerifyRecordsOf(page, place, bucket);
   }
 
   bool IsLargeBucket(std::string_view path) const {
@@ -230,13 +224,13 @@ class TreeVerifier {
   }
 
   // The survey has read those of the large bucket; there are few others.
-  void VerifyRecordsOf(std::uint64_t page, const Place& place, const BucketWalk& walk) {
+  void VerifyRecordsOf(std::uint64_t page, const Place& place, const BucketStatistics& bucket) {
     const bool was_read = (table_[page].flags & PageSummary::kReadable) != 0;
-    if (was_read && IsLargeBucket(walk.path)) return;
+    if (was_read && IsLargeBucket(bucket.name)) return;
     const auto loaded = LoadedPage::Load(file_, meta_, page);
-    if (!loaded) return Problem(ProblemKind::kPage, page, loaded.error().message, place, walk);
-    if (const auto read = VerifyRecords(*loaded, walk.path); !read) {
-      Problem(ProblemKind::kPage, page, read.error().message, place, walk);
+    if (!loaded) return Problem(ProblemKind::kPage, page, loaded.error().message, place, bucket);
+    if (const auto read = VerifyRecords(*loaded, bucket.name); !read) {
+      Problem(ProblemKind::kPage, page, read.error().message, place, bucket);
     }
   }
 
@@ -260,7 +254,7 @@ class TreeVerifier {
   // The first and the last key against what the pages above promise. Inside the page the order is
   // known to be right.
   void VerifyLimits(std::uint64_t page, const NodeSummary& node, const Place& place,
-                    const BucketWalk& walk) {
+                    const BucketStatistics& bucket) {
     // bbolt keeps the branch's key equal to the first key, so the hashes decide almost always.
     if (place.lower.limits() && node.first_hash != place.lower.key.Hash()) {
       const auto first = ExactKey(page, 0);
@@ -269,7 +263,7 @@ class TreeVerifier {
         Problem(ProblemKind::kKeyOrder, page,
                 fmt::format("its first key is below the range that branch page {} assigns to it",
                             place.lower.page),
-                place, walk);
+                place, bucket);
       }
     }
     if (!place.upper.limits()) return;
@@ -281,7 +275,7 @@ class TreeVerifier {
       Problem(ProblemKind::kKeyOrder, page,
               fmt::format("its last key is above the range that branch page {} assigns to it",
                           place.upper.page),
-              place, walk);
+              place, bucket);
     }
   }
 
@@ -297,35 +291,35 @@ class TreeVerifier {
   }
 
   void VerifyChildren(std::uint64_t page, const NodeSummary& node, const Place& place,
-                      BucketWalk& walk) {
+                      BucketStatistics& bucket) {
     for (std::uint32_t i = 0; i < node.count; ++i) {
       Place below;
       below.parent = page;
       below.depth = place.depth + 1;
       below.lower = {page, i, Child(node, i).key};
       below.upper = i + 1 < node.count ? Bound{page, i + 1, Child(node, i + 1).key} : place.upper;
-      VerifyPage(Child(node, i).child(), below, walk);
+      VerifyPage(Child(node, i).child(), below, bucket);
     }
   }
 
-  void VerifyBucketsIn(std::uint64_t page, const Place& place, BucketWalk& walk) {
+  void VerifyBucketsIn(std::uint64_t page, const Place& place, BucketStatistics& bucket) {
     const auto loaded = LoadedPage::Load(file_, meta_, page);
     if (!loaded) {
-      Problem(ProblemKind::kPage, page, loaded.error().message, place, walk);
+      Problem(ProblemKind::kPage, page, loaded.error().message, place, bucket);
       return;
     }
     for (std::uint32_t i = 0; i < loaded->count(); ++i) {
       if (!loaded->At(i).is_bucket) continue;
-      --walk.statistics.keys;
+      --bucket.keys;
       Bytes key_scratch;
       Bytes value_scratch;
       const auto key = loaded->Key(i, key_scratch);
       const auto value = loaded->Value(i, value_scratch);
       if (!key || !value) {
-        Problem(ProblemKind::kPage, page, (key ? value : key).error().message, place, walk);
+        Problem(ProblemKind::kPage, page, (key ? value : key).error().message, place, bucket);
         continue;
       }
-      VerifyBucketElement(page, *value, PathBelow(walk.path, *key));
+      VerifyBucketElement(page, *value, PathBelow(bucket.name, *key));
     }
   }
 
@@ -338,44 +332,27 @@ class TreeVerifier {
   }
 
   void VerifyBucketElement(std::uint64_t page, ByteView value, std::string path) {
-    ByteReader reader(value);
-    const auto header = reader.Read<BucketHeader>();
-    if (!header) {
-      BucketProblem(page, std::move(path),
-                    fmt::format("the bucket header is truncated to {}",
-                                Plural(value.size(), "# byte", "# bytes")));
-      return;
-    }
-    if (header->root_page != 0) {
-      VerifyBucket(header->root_page, page, std::move(path));
-      return;
-    }
-    const auto image = std::make_shared<const Bytes>(ToBytes(*reader.Take(reader.left())));
-    const auto inline_page = LoadedPage::FromImage(image);
-    if (!inline_page) {
-      BucketProblem(page, std::move(path), inline_page.error().message);
-      return;
-    }
+    const auto stored = DecodeBucket(value);
+    if (!stored) return BucketProblem(page, std::move(path), stored.error().message);
+    if (!stored->inline_page) return VerifyBucket(stored->root_page, page, std::move(path));
+    const auto inline_page = LoadedPage::FromImage(stored->inline_page);
+    if (!inline_page) return BucketProblem(page, std::move(path), inline_page.error().message);
     // Its image lies in memory, so reading does not fail.
     if (options_.records != nullptr) (void)VerifyRecords(*inline_page, path);
     if (report_.buckets.size() >= options_.max_buckets) return;
-    BucketStatistics statistics;
-    statistics.name = std::move(path);
-    statistics.is_inline = true;
-    statistics.keys = inline_page->count();
-    report_.buckets.push_back(std::move(statistics));
+    report_.buckets.push_back(
+        {.name = std::move(path), .is_inline = true, .keys = inline_page->count()});
   }
 
   void BucketProblem(std::uint64_t page, std::string path, std::string reason) {
-    Problem(ProblemKind::kBucket, page, std::move(reason), Place{},
-            BucketWalk{std::move(path), {}});
+    Problem(ProblemKind::kBucket, page, std::move(reason), Place{}, {.name = std::move(path)});
   }
 
   void Problem(ProblemKind kind, std::uint64_t page, std::string reason, const Place& place,
-               const BucketWalk& walk) {
+               const BucketStatistics& bucket) {
     ++report_.problem_count;
     if (report_.problems.size() >= options_.max_problems) return;
-    PageProblem problem{page, walk.path, std::move(reason), kind, {}, {}};
+    PageProblem problem{page, bucket.name, std::move(reason), kind, {}, {}};
     const auto exact = [&](const Bound& bound) {
       return bound.limits() ? ExactKey(bound.page, bound.element).value_or(Bytes()) : Bytes();
     };
