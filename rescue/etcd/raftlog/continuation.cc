@@ -8,12 +8,10 @@ namespace {
 
 constexpr std::uint64_t kLargestMark = 64 * kKiB;  // a configuration of a thousand members
 constexpr std::size_t kPiece = 1 << 20;            // of a log that is written as a stream
-constexpr std::string_view kPlanHint =
-    "this is a bug in etcd-rescue, not a problem with the data; please report it";
 
 std::unexpected<Error> Refuse(const std::string& code, std::string message) {
   return Fail(ErrorKind::kRefused, code, "append to the WAL: " + std::move(message),
-              std::string(kPlanHint));
+              "this is a bug in etcd-rescue, not a problem with the data; please report it");
 }
 
 // What Entries and hard state must fulfil after (`last_index`, `last_term`).
@@ -47,12 +45,6 @@ void WriteMissingHead(RecordWriter& writer, const Log& log) {
   if (!log.end.lacks_metadata_record) return;
   writer.Write(RecordType::kMetadata, log.metadata_record);
   if (log.hard_state) WriteState(writer, *log.hard_state);
-}
-
-Status CheckTail(const Log& log) {
-  if (log.end.kind != LogEndKind::kDamaged) return {};
-  return Fail(ErrorKind::kRefused, "append-damaged-log",
-              "cannot append to a corrupt WAL: " + log.end.reason, "use the restore strategy");
 }
 
 struct Position {
@@ -145,7 +137,10 @@ Result<edit::EditList> PlanVoidMarks(const FileView& view, const Log& log) {
 
 Result<AppendPlan> PlanAppend(const Log& log, std::span<const Entry> entries,
                               const HardState& hard_state, const AppendOptions& options) {
-  RETURN_IF_ERROR(CheckTail(log));
+  if (log.end.kind == LogEndKind::kDamaged) {
+    return Fail(ErrorKind::kRefused, "append-damaged-log",
+                "cannot append to a corrupt WAL: " + log.end.reason, "use the restore strategy");
+  }
   ASSIGN_OR_RETURN(const Position position, AppendPosition(log, entries, options));
   RETURN_IF_ERROR(CheckFollows(position.index, position.term, entries, hard_state));
   RecordWriter writer(log.end.crc);
@@ -195,12 +190,11 @@ Status StreamFreshLog(const FreshLog& log, const NextEntry& next, const TakeByte
   if (log.first_state) WriteState(writer, *log.first_state);
   if (log.mark) writer.Write(RecordType::kSnapshot, EncodeSnapshotMark(*log.mark));
 
-  Entry last;
-  if (log.mark) last.index = log.mark->index, last.term = log.mark->term;
+  Position last;
+  if (log.mark) last = {log.mark->index, log.mark->term};
   const auto write = [&](const Entry& entry) -> Status {
     RETURN_IF_ERROR(CheckFollows(last.index, last.term, {&entry, 1}, {}));
-    last.index = entry.index;
-    last.term = entry.term;
+    last = {entry.index, entry.term};
     writer.Write(RecordType::kEntry, EncodeEntry(entry, log.wire_form));
     return writer.bytes().size() < kPiece ? Status() : take(writer.Take());
   };

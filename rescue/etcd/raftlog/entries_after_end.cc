@@ -77,15 +77,7 @@ class SegmentSearch {
     const bool continues =
         chain_.is_unbroken && !entries.empty() && entries.back().index + 1 == outline->index;
     unbroken_from = continues ? std::min(unbroken_from, outline->index) : outline->index;
-    EntryRef& entry = entries.emplace_back();
-    entry.term = outline->term;
-    entry.index = outline->index;
-    entry.type = outline->type;
-    entry.segment = segment_;
-    entry.record_offset = static_cast<std::uint32_t>(frame.offset);
-    entry.data_offset = static_cast<std::uint32_t>(frame.offset + kLengthWordBytes +
-                                                   record.data_offset + outline->data_offset);
-    entry.data_size = static_cast<std::uint32_t>(outline->data_size);
+    entries.push_back(LocateEntry(segment_, frame, record, *outline));
     return true;
   }
 

@@ -26,11 +26,7 @@ void AppendFrame(Bytes& to, std::uint64_t type, std::uint32_t crc, std::optional
 constexpr std::uint64_t kWindowBytes = 128 * kKiB;
 constexpr std::uint64_t kSectorBytes = 512;  // wal/decoder.go, minSectorSize
 
-std::uint64_t LoadWord(ByteView bytes) {
-  ul64 word;
-  std::memcpy(&word, bytes.data(), sizeof(word));
-  return word;
-}
+std::uint64_t LoadWord(ByteView bytes) { return ByteReader(bytes).Read<ul64>()->Get(); }
 
 // True when decoding and encoding again gives the same bytes.
 template <typename T>
@@ -200,6 +196,20 @@ Result<Frame> FrameReader::Read(std::uint64_t offset, std::uint64_t max_record_b
   ASSIGN_OR_RETURN(frame.payload, Peek(offset + kLengthWordBytes, frame.size.payload()));
   frame.kind = FrameKind::kFrame;
   return frame;
+}
+
+EntryRef LocateEntry(std::uint32_t segment, const Frame& frame, const Record& record,
+                     const EntryOutline& outline) {
+  EntryRef ref;
+  ref.term = outline.term;
+  ref.index = outline.index;
+  ref.type = outline.type;
+  ref.segment = segment & 0x7f'ffffU;
+  ref.record_offset = static_cast<std::uint32_t>(frame.offset);
+  ref.data_offset = static_cast<std::uint32_t>(frame.offset + kLengthWordBytes +
+                                               record.data_offset + outline.data_offset);
+  ref.data_size = static_cast<std::uint32_t>(outline.data_size);
+  return ref;
 }
 
 Result<std::uint64_t> FindNonzeroEnd(const ReadableFile& file, std::uint64_t from,

@@ -103,6 +103,10 @@ class FrameReader {
   std::uint64_t buffer_offset_ = 0;
 };
 
+// `outline` is the entry in `record`, which lies in `frame`.
+EntryRef LocateEntry(std::uint32_t segment, const Frame& frame, const Record& record,
+                     const EntryOutline& outline);
+
 // Behind the last byte of the file that is not zero, but not less than `from`. The caller may know
 // that only zeros come after `until`.
 Result<std::uint64_t> FindNonzeroEnd(const ReadableFile& file, std::uint64_t from,

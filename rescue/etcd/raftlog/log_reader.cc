@@ -268,10 +268,7 @@ class LogScanner {
         return TakeMark(frame, record);
       case static_cast<std::uint64_t>(RecordType::kState): {
         const auto state = DecodeHardState(record.data);
-        if (!state) {
-          return Stop(LogEndKind::kDamaged, "log-record-malformed",
-                      "the hard state cannot be decoded");
-        }
+        if (!state) return StopAtMalformed("the hard state");
         log_.hard_state = *state;
         if (log_.Find(state->commit) != nullptr) last_committed_entry_ = state->commit;
         return;
@@ -284,9 +281,7 @@ class LogScanner {
 
   void TakeEntry(const Frame& frame, const Record& record) {
     const auto outline = DecodeEntryOutline(record.data);
-    if (!outline || outline->index == 0) {
-      return Stop(LogEndKind::kDamaged, "log-record-malformed", "the entry cannot be decoded");
-    }
+    if (!outline || outline->index == 0) return StopAtMalformed("the entry");
     if (!MakeRoomFor(outline->index)) {
       return Stop(LogEndKind::kDamaged, "log-hole",
                   fmt::format("gap in the Raft log: entry {} follows entry {}", outline->index,
@@ -296,15 +291,7 @@ class LogScanner {
       too_many_records_ = true;
       return;
     }
-    EntryRef ref;
-    ref.term = outline->term;
-    ref.index = outline->index;
-    ref.type = outline->type;
-    ref.segment = number_ & 0x7f'ffffU;
-    ref.record_offset = static_cast<std::uint32_t>(frame.offset);
-    ref.data_offset = static_cast<std::uint32_t>(frame.offset + kLengthWordBytes +
-                                                 record.data_offset + outline->data_offset);
-    ref.data_size = static_cast<std::uint32_t>(outline->data_size);
+    EntryRef ref = LocateEntry(number_, frame, record, *outline);
     ref.is_routine = ref.has_request() && options_.is_routine != nullptr &&
                      options_.is_routine(record.data.subspan(outline->data_offset, ref.data_size));
     log_.entries.push_back(ref);
@@ -335,9 +322,7 @@ class LogScanner {
                   "the member ID or cluster ID differs from the one at the start of the WAL");
     }
     const auto metadata = DecodeMetadata(record.data);
-    if (!metadata) {
-      return Stop(LogEndKind::kDamaged, "log-record-malformed", "the metadata cannot be decoded");
-    }
+    if (!metadata) return StopAtMalformed("the metadata");
     metadata_ = ToBytes(record.data);
     log_.metadata = *metadata;
     log_.metadata_record = ToBytes(record.data);
@@ -346,10 +331,7 @@ class LogScanner {
 
   void TakeMark(const Frame& frame, const Record& record) {
     auto mark = DecodeSnapshotMark(record.data);
-    if (!mark) {
-      return Stop(LogEndKind::kDamaged, "log-record-malformed",
-                  "the snapshot record cannot be decoded");
-    }
+    if (!mark) return StopAtMalformed("the snapshot record");
     mark->segment = number_;
     mark->offset = frame.offset;
     highest_mark_ = std::max(highest_mark_, mark->index);
@@ -377,6 +359,10 @@ class LogScanner {
 
   void Stop(LogEndKind kind, std::string code, std::string what) {
     damage_ = Damage{kind, std::move(code), std::move(what)};
+  }
+
+  void StopAtMalformed(std::string_view what) {
+    Stop(LogEndKind::kDamaged, "log-record-malformed", fmt::format("{} cannot be decoded", what));
   }
 
   // Sets the tail, where reading stopped.
@@ -418,8 +404,7 @@ class LogScanner {
     }
     if (!damage_) {
       if (is_clean) return {};
-      damage_ =
-          Damage{LogEndKind::kTorn, "log-zeroed", "a range of zero bytes is followed by more data"};
+      Stop(LogEndKind::kTorn, "log-zeroed", "a range of zero bytes is followed by more data");
     }
     FrameReader reader(file);
     // Also inside the bad frame: its length may be what is wrong.

@@ -184,9 +184,8 @@ Result<SnapListing> ListSnaps(const FileView& view, std::string_view snap_direct
     }
   }
   // By name, as etcd does: the term counts first.
-  std::sort(listing.snaps.begin(), listing.snaps.end(), [](const SnapName& a, const SnapName& b) {
-    return a.term != b.term ? a.term > b.term : a.index > b.index;
-  });
+  std::ranges::sort(listing.snaps, std::greater(),
+                    [](const SnapName& it) { return std::pair(it.term, it.index); });
   std::sort(listing.database_indexes.begin(), listing.database_indexes.end());
   return listing;
 }
