@@ -1,12 +1,9 @@
 #include "rescue/etcd/kubernetes/object.h"
 
-#include <unordered_map>
-
 #include "rescue/common/base/json.h"
 #include "rescue/common/base/proto.h"
 #include "rescue/common/base/text_encoding.h"
 #include "rescue/etcd/kubernetes/fields.h"
-#include "rescue/etcd/kubernetes/key.h"
 #include "rescue/etcd/kubernetes/types.h"
 
 namespace rescue::kubernetes {
@@ -162,12 +159,6 @@ Result<json> DecodeStored(ByteView stored, WithStatus with_status) {
   return object;
 }
 
-bool HasText(const json& object, const char* field) {
-  const auto found = object.find(field);
-  return found != object.end() && found->is_string() &&
-         !found->get_ref<const std::string&>().empty();
-}
-
 // Returns whether the message `type` has a field for everything in `value`.
 bool FitsType(const json& value, std::string_view type) {
   const auto fields = FieldsOf(type);
@@ -230,9 +221,8 @@ Result<json> DecodeObject(ByteView stored, WithStatus with_status) {
   }
   ASSIGN_OR_RETURN(json object, std::move(decoded));
   // Everybody who gets it may rely on these.
-  const auto metadata = object.find("metadata");
-  if (!HasText(object, "apiVersion") || !HasText(object, "kind") || metadata == object.end() ||
-      !metadata->is_object() || !HasText(*metadata, "name")) {
+  if (TextAt(object, "apiVersion").empty() || TextAt(object, "kind").empty() ||
+      TextAt(object, "metadata.name").empty()) {
     return Fail(ErrorKind::kDataDamaged, "object-damaged",
                 "the value is not a valid Kubernetes object");
   }
