@@ -135,9 +135,7 @@ Fact Admission::HasSpaceFor(const KeyRequest& request) const {
       std::ranges::any_of(operation.failure, IsPutOperation)) {
     return is_full.is_yes() ? Fact::No() : Fact::Unknown();
   }
-  bool has_nested_put = false;
-  ForEachWrite(request,
-               [&](const Operation& it) { has_nested_put = has_nested_put || IsPutOperation(it); });
+  const bool has_nested_put = AnyWrite(request, IsPutOperation);
   return has_nested_put ? Fact::Unknown() : Fact::Yes();
 }
 
@@ -182,11 +180,9 @@ bool Admission::UsesOnlyOwnLeases(const KeyRequest& request) const {
     const auto found = lease_users_.find(lease);
     return found != lease_users_.end() && (!found->second || *found->second == request.user);
   };
-  bool are_own = request.kind != RequestKind::kLeaseRevoke || is_own(request.lease);
-  ForEachWrite(request, [&](const Operation& write) {
-    are_own = are_own && (write.lease == 0 || is_own(write.lease));
-  });
-  return are_own;
+  if (request.kind == RequestKind::kLeaseRevoke && !is_own(request.lease)) return false;
+  return !AnyWrite(request,
+                   [&](const Operation& it) { return it.lease != 0 && !is_own(it.lease); });
 }
 
 void Admission::Follow(const KeyRequest& request) {

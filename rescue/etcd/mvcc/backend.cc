@@ -1,7 +1,6 @@
 #include "rescue/etcd/mvcc/backend.h"
 
-#include <nlohmann/json.hpp>
-
+#include "rescue/common/base/json.h"
 #include "rescue/common/base/proto.h"
 
 namespace rescue::etcd {
@@ -117,23 +116,12 @@ void ReadCluster(BucketReader& reader, Backend& backend) {
       backend.cluster_version = Printable(value, 32);
     } else if (AsText(key) == "downgrade") {
       const auto document = json::parse(AsText(value), nullptr, /*allow_exceptions=*/false);
-      const bool enabled = document.is_object() && document.contains("enabled") &&
-                           document["enabled"].is_boolean() && document["enabled"].get<bool>();
-      if (!enabled) return;
-      const auto target = document.find("target-version");
-      backend.downgrade = target != document.end() && target->is_string()
-                              ? Printable(target->get_ref<const std::string&>(), 32)
-                              : "unknown";
+      if (ValueAt(document, "/enabled") != true) return;
+      const json& target = ValueAt(document, "/target-version");
+      backend.downgrade =
+          target.is_string() ? Printable(target.get_ref<const std::string&>(), 32) : "unknown";
     }
   });
-}
-
-// The key is an AlarmMember message {memberID = 1, alarm = 2}; the value is empty.
-std::optional<Alarm> DecodeAlarmKey(ByteView key) {
-  Alarm alarm;
-  const Status read = ReadMessage(key, "alarm", Field{1, alarm.member_id}, Field{2, alarm.type});
-  if (!read) return std::nullopt;
-  return alarm;
 }
 
 Users UsersOf(BucketReader& reader) {
@@ -160,9 +148,11 @@ Users UsersOf(BucketReader& reader) {
 
 void ReadAlarmsUsersLeases(BucketReader& reader, Backend& backend) {
   reader.Visit("alarm", [&](ByteView key, ByteView) {
-    const auto alarm = DecodeAlarmKey(key);
-    if (!alarm) return reader.Note("alarm", "an alarm record cannot be decoded");
-    backend.alarms.push_back(*alarm);
+    // The key is an AlarmMember message {memberID = 1, alarm = 2}; the value is empty.
+    Alarm alarm;
+    const Status read = ReadMessage(key, "alarm", Field{1, alarm.member_id}, Field{2, alarm.type});
+    if (!read) return reader.Note("alarm", "an alarm record cannot be decoded");
+    backend.alarms.push_back(alarm);
   });
   backend.users = UsersOf(reader);
   reader.Visit("lease", [&](ByteView id, ByteView record) {

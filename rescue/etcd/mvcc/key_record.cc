@@ -168,9 +168,7 @@ std::array<std::byte, kTombstoneSize> EncodeRevision(Revision revision) {
   Text text;
   text.main = revision.main;
   text.sub = revision.sub;
-  std::array<std::byte, kTombstoneSize> bytes{};
-  std::ranges::copy(BytesOf(text), bytes.begin());
-  return bytes;
+  return std::bit_cast<std::array<std::byte, kTombstoneSize>>(text);
 }
 
 }  // namespace rescue::etcd

@@ -24,26 +24,24 @@ std::size_t CountFields(ByteView message, std::uint32_t number) {
   return count;
 }
 
+// These run inside ReadFields, which catches the exceptions of TakeFields.
 bool TakePut(ByteView message, Operation& put) {
   put.kind = Operation::Kind::kPut;
-  return ReadMessage(message, kWriteRequest, Field{1, put.key}, Field{2, put.value},
-                     Field{3, put.lease}, Field{4, put.returns_previous}, Field{5, put.keeps_value},
-                     Field{6, put.keeps_lease})
-      .has_value();
+  return TakeFields(message, Field{1, put.key}, Field{2, put.value}, Field{3, put.lease},
+                    Field{4, put.returns_previous}, Field{5, put.keeps_value},
+                    Field{6, put.keeps_lease});
 }
 
 bool TakeRange(ByteView message, Operation& range) {
   range.kind = Operation::Kind::kRange;
-  return ReadMessage(message, kWriteRequest, Field{1, range.key}, Field{2, range.range_end},
-                     Field{4, range.revision})
-      .has_value();
+  return TakeFields(message, Field{1, range.key}, Field{2, range.range_end},
+                    Field{4, range.revision});
 }
 
 bool TakeDeletion(ByteView message, Operation& deletion) {
   deletion.kind = Operation::Kind::kDeletion;
-  return ReadMessage(message, kWriteRequest, Field{1, deletion.key}, Field{2, deletion.range_end},
-                     Field{3, deletion.returns_previous})
-      .has_value();
+  return TakeFields(message, Field{1, deletion.key}, Field{2, deletion.range_end},
+                    Field{3, deletion.returns_previous});
 }
 
 // Compare{result = 1, target = 2, key = 3, range_end = 64}, and one of version = 4,
@@ -54,17 +52,17 @@ bool TakeComparison(ByteView message, Condition& comparison) {
   std::uint32_t relation = 0;
   std::uint32_t target = 0;
   std::array<std::uint64_t, CountOf<Target>()> numbers{};  // by target
-  const auto read = ReadMessage(
-      message, kWriteRequest, Field{1, relation}, Field{2, target}, Field{3, comparison.key},
-      Field{4, numbers[0]}, Field{5, numbers[1]}, Field{6, numbers[2]}, Field{7, comparison.value},
-      Field{8, numbers[4]}, Field{64, comparison.range_end});
+  const bool is_valid =
+      TakeFields(message, Field{1, relation}, Field{2, target}, Field{3, comparison.key},
+                 Field{4, numbers[0]}, Field{5, numbers[1]}, Field{6, numbers[2]},
+                 Field{7, comparison.value}, Field{8, numbers[4]}, Field{64, comparison.range_end});
   comparison.relation =
       static_cast<Relation>(std::min(relation, static_cast<std::uint32_t>(Relation::kUnknown)));
   comparison.target =
       static_cast<Target>(std::min(target, static_cast<std::uint32_t>(Target::kUnknown)));
   // A number for another target counts as none.
   comparison.number = numbers.at(static_cast<std::size_t>(comparison.target));
-  return read.has_value();
+  return is_valid;
 }
 
 // The key of a RequestOp that puts a value and asks for nothing else, as clients write it. There may
@@ -192,9 +190,7 @@ Result<KeyRequest> DecodeKeyRequest(ByteView request, const PutMatters& matters)
     ByteView message;
     if (!TakeValue(field, message)) return false;
     if (tag == kHeaderField) {
-      return ReadMessage(message, kWriteRequest, Field{2, wanted.user},
-                         Field{3, wanted.users_revision})
-          .has_value();
+      return TakeFields(message, Field{2, wanted.user}, Field{3, wanted.users_revision});
     }
     wanted.kind = KindOf(tag);
     wanted.enables_users = tag == kAuthEnableField;
@@ -208,13 +204,11 @@ Result<KeyRequest> DecodeKeyRequest(ByteView request, const PutMatters& matters)
       case kTransactionField:
         return TransactionReader(matters).Take(message, 0, wanted.operation);
       case kCompactionField:
-        return ReadMessage(message, kWriteRequest, Field{1, wanted.compaction}).has_value();
+        return TakeFields(message, Field{1, wanted.compaction});
       case kLeaseGrantField:
-        return ReadMessage(message, kWriteRequest, Field{1, wanted.lease_ttl},
-                           Field{2, wanted.lease})
-            .has_value();
+        return TakeFields(message, Field{1, wanted.lease_ttl}, Field{2, wanted.lease});
       case kLeaseRevokeField:
-        return ReadMessage(message, kWriteRequest, Field{1, wanted.lease}).has_value();
+        return TakeFields(message, Field{1, wanted.lease});
       case kAlarmField: {
         auto alarm = DecodeAlarm(message);
         if (alarm) wanted.alarm = *alarm;
@@ -251,6 +245,12 @@ bool IsInRange(std::string_view from, std::string_view range_end, std::string_vi
 
 void ForEachWrite(const KeyRequest& request, const std::function<void(const Operation&)>& visit) {
   Visit(request.operation, visit);
+}
+
+bool AnyWrite(const KeyRequest& request, const std::function<bool(const Operation&)>& matches) {
+  bool found = false;
+  ForEachWrite(request, [&](const Operation& write) { found = found || matches(write); });
+  return found;
 }
 
 std::uint64_t DigestOf(ByteView value) {

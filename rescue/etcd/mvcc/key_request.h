@@ -83,6 +83,7 @@ bool IsInRange(std::string_view from, std::string_view range_end, std::string_vi
 
 // Every put and deletion that the request names, of all branches.
 void ForEachWrite(const KeyRequest& request, const std::function<void(const Operation&)>& visit);
+bool AnyWrite(const KeyRequest& request, const std::function<bool(const Operation&)>& matches);
 
 // Length and checksum: enough to tell values apart without keeping them.
 std::uint64_t DigestOf(ByteView value);

@@ -1,7 +1,6 @@
 #include "rescue/etcd/mvcc/keyspace.h"
 
 #include "rescue/common/base/activity.h"
-#include "rescue/etcd/mvcc/backend.h"
 #include "rescue/etcd/mvcc/key_table.h"
 
 namespace rescue::etcd {

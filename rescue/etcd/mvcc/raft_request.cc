@@ -53,16 +53,10 @@ Status DecodeV2(ByteView message, Request& request) {
   return {};
 }
 
-Status DecodeClusterVersion(ByteView message, Request& request) {
-  request.kind = RequestKind::kMembership;
-  return ReadMessage(message, kMessage, Field{1, request.cluster_version});
-}
-
 // {enabled = 1, ver = 2}.
 Status DecodeDowngrade(ByteView message, Request& request) {
   std::uint64_t enabled = 0;
   std::string target;
-  request.kind = RequestKind::kMembership;
   RETURN_IF_ERROR(ReadMessage(message, kMessage, Field{1, enabled}, Field{2, target}));
   request.downgrade = enabled != 0 ? target : "";
   return {};
@@ -92,7 +86,7 @@ Result<Request> DecodeInternal(ByteView data) {
       request.published = *std::move(published);
       request.oldest_writer = 3006;
     } else if (tag == kClusterVersionField) {
-      inner = DecodeClusterVersion(message, request);
+      inner = ReadMessage(message, kMessage, Field{1, request.cluster_version});
     } else if (tag == kDowngradeField) {
       inner = DecodeDowngrade(message, request);
     } else if (tag == kCompactionField) {

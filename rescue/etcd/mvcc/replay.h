@@ -54,8 +54,7 @@ class KeySpace {
   // If `former` is empty, there are no keys and no leases.
   explicit KeySpace(Former former = {}, Admission admission = {})
       : former_(std::move(former)), admission_(std::move(admission)) {}
-  // These two know only the users of a later time, and no alarms.
-  explicit KeySpace(Users later) : admission_(std::move(later), Fact::No()) {}
+  // It knows only the users of a later time, and no alarms.
   KeySpace(Former former, const Users& later)
       : former_(std::move(former)),
         admission_(later, later.are_in_force ? Fact::Unknown() : Fact::No()) {}

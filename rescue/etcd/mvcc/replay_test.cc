@@ -144,7 +144,7 @@ TEST_CASE("SeveralRejectedRequestsInARunOfEqualOnesAreNoCorruption") {
     held.records.push_back(
         {{revision, 0}, "a", {2, revision, revision - 1, 0, DigestOf(AsBytes("1"))}});
   }
-  KeyReplay replay(KeySpace(Users{true, 5, {"root"}}), 1, held);
+  KeyReplay replay(KeySpace({}, Admission(Users{true, 5, {"root"}}, Fact::No())), 1, held);
   const auto differs = [&](const Text& request) {
     return replay.Apply(DecodeKeyRequest(AsBytes(request)).value()).differs;
   };
@@ -181,7 +181,7 @@ TEST_CASE("ARangeIsDeletedAsOneRevision") {
 TEST_CASE("WhatAUserMayWriteTheLogDoesNotTell") {
   const HeldRecord written{{2, 0}, "a", {2, 2, 1, 0, DigestOf(AsBytes("2"))}};
   const HeldRecords held{{written}, [](std::uint64_t) { return false; }};
-  KeyReplay replay(KeySpace(Users{true, 5, {"root"}}), 1, held);
+  KeyReplay replay(KeySpace({}, Admission(Users{true, 5, {"root"}}, Fact::No())), 1, held);
   std::vector<std::uint64_t> made;
   for (const Text& request :
        {Field(1000, Text()), Field(4, Put("a", "1")), Field(4, Put("a", "2"))}) {
@@ -193,7 +193,7 @@ TEST_CASE("WhatAUserMayWriteTheLogDoesNotTell") {
 // Users and roles are known as they were in the end.
 TEST_CASE("AnAdministratorsWriteIsCertain") {
   const HeldRecords nothing{{}, [](std::uint64_t) { return true; }};
-  KeyReplay replay(KeySpace(Users{true, 3, {"root"}}), 1, nothing);
+  KeyReplay replay(KeySpace({}, Admission(Users{true, 3, {"root"}}, Fact::No())), 1, nothing);
   const auto made = [&](const Text& request) {
     return replay.Apply(DecodeKeyRequest(AsBytes(request)).value()).revision;
   };
@@ -269,7 +269,7 @@ TEST_CASE("ARetryAfterALoginIsRecognizedEvenIfItsComparisonNowFails") {
   const bool has_later_write = GENERATE(false, true);
   HeldRecords held{{Version("a", 2, 2), Version("a", 2, 3)}, [](std::uint64_t) { return false; }};
   if (has_later_write) held.records.push_back(Version("z", 4, 4));
-  KeyReplay replay(KeySpace(Users{true, 5, {"root"}}), 1, held);
+  KeyReplay replay(KeySpace({}, Admission(Users{true, 5, {"root"}}, Fact::No())), 1, held);
   const auto apply = [&](const Text& request) {
     return replay.Apply(DecodeKeyRequest(AsBytes(request)).value());
   };
