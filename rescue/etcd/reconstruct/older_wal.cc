@@ -1,7 +1,23 @@
-#include "rescue/etcd/reconstruct/older_wal.h"
+// Keeps what a WAL proves if it is older than the pages, as in a copy of a running member.
+//
+// A compaction after the WAL's end removes the records that later writes have replaced. If such a
+// write is lost, only the WAL has a value for its key. The replay (segment_replay.h) does not supply
+// all of them: after a purge, deletions of unknown keys leave revisions and sub revisions open.
+#include "rescue/etcd/reconstruct/window_fill.h"
 
 namespace rescue::etcd {
 namespace {
+
+// A write that is newer than every known record of its key.
+struct MissingWrite {
+  std::uint64_t revision = 0;  // the lowest that it can have had, so that it hides nothing newer
+  WrittenRecord record;
+};
+
+struct MissingWrites {
+  std::vector<MissingWrite> writes;
+  std::vector<KeyDoubt> doubts;
+};
 
 // Returns true if the operation does all of its writes, whatever the keys were.
 bool IsUnconditionalOperation(const Operation& operation) {
@@ -19,10 +35,8 @@ bool HasCertainOutcome(const PendingWrite& write) {
 }
 
 bool MustTakeRevision(const PendingWrite& write) {
-  bool has_put = false;
-  ForEachWrite(write.request(),
-               [&](const Operation& it) { has_put = has_put || it.kind == Operation::Kind::kPut; });
-  return has_put && HasCertainOutcome(write);
+  const auto is_put = [](const Operation& it) { return it.kind == Operation::Kind::kPut; };
+  return AnyWrite(write.request(), is_put) && HasCertainOutcome(write);
 }
 
 // Returns the lowest possible revision after each write.
@@ -127,13 +141,24 @@ class MissingWriteFinder {
 
 }  // namespace
 
-MissingWrites FindMissingWrites(std::span<const PendingWrite> writes, const KeyHistory& history,
-                                std::uint64_t compacted) {
-  if (writes.empty()) return {};
-  const std::vector<std::uint64_t> lowest = FindLowestRevisions(writes);
-  MissingWriteFinder finder(history, lowest.back(), compacted);
-  for (std::size_t i = writes.size(); i-- > 0;) finder.Take(writes[i], lowest[i]);
-  return finder.Finish();
+// Supplies each key's last unconditional write, unless the history has that write or a newer one.
+void WindowFill::SupplyMissingWrites() {
+  if (writes_.empty()) return;
+  const std::vector<std::uint64_t> lowest = FindLowestRevisions(writes_);
+  MissingWriteFinder finder(*history_, lowest.back(), sources_.pages.compacted());
+  for (std::size_t i = writes_.size(); i-- > 0;) finder.Take(writes_[i], lowest[i]);
+  MissingWrites missing = finder.Finish();
+  for (const auto& [main, record] : missing.writes) {
+    const RevisionRecords* const held = evidence().Find(main);
+    Revision revision{main, 0};
+    if (held != nullptr) revision.sub = held->records.back().revision.sub + 1;
+    const auto after = fill_.records.lower_bound({main + 1, 0});
+    if (after != fill_.records.begin() && std::prev(after)->first.main == main) {
+      revision.sub = std::max(revision.sub, std::prev(after)->first.sub + 1);
+    }
+    SupplyRecord(revision, record, /*is_exact=*/false);
+  }
+  std::ranges::move(missing.doubts, std::back_inserter(fill_.doubts));
 }
 
 }  // namespace rescue::etcd

@@ -156,8 +156,7 @@ class RootRecovery {
       meta["term"] = EncodeNumber(member_.log->last_term());
     }
     const auto set_revision = [&](const std::string& key, std::uint64_t main) {
-      const auto revision = EncodeRevision({main, 0});
-      meta[key] = ToBytes(ByteView(revision).first(kRevisionSize));
+      meta[key] = StartOfRevision(main);
       if (main == 0) meta.erase(key);
     };
     set_revision("scheduledCompactRev", target_.scheduled);

@@ -53,12 +53,10 @@ bool HasWritingBranches(const Operation& operation) {
 bool HasCorruptName(const KeyRequest& request, const RevisionRecords& revision) {
   if (revision.writer || revision.records.size() != 1) return false;
   const HeldRecord& held = revision.records.front();
-  bool found = false;
-  ForEachWrite(request, [&](const Operation& write) {
-    found = found || (!write.value.empty() && write.key.size() == held.key.size() &&
-                      DigestOf(write.value) == held.state.value);
+  return AnyWrite(request, [&](const Operation& write) {
+    return !write.value.empty() && write.key.size() == held.key.size() &&
+           DigestOf(write.value) == held.state.value;
   });
-  return found;
 }
 
 class SegmentReplayer {
@@ -146,10 +144,7 @@ class SegmentReplayer {
     KeySpace space;
     space.Take({}, existing);
     const auto grant = [&](std::uint64_t lease) {
-      KeyRequest granting;
-      granting.kind = RequestKind::kLeaseGrant;
-      granting.lease = lease;
-      if (lease != 0 && !compat::Contains(write.expired_leases, lease)) space.Take(granting, {});
+      if (lease != 0 && !compat::Contains(write.expired_leases, lease)) space.SetLease(lease, true);
     };
     grant(request.lease);
     ForEachWrite(request, [&](const Operation& it) { grant(it.lease); });
@@ -294,12 +289,9 @@ ReplayedSegment ReplaySegment(const ReplayEvidence& evidence, std::span<const Pe
 }
 
 bool NamesKeyOf(const KeyRequest& request, const RevisionRecords& revision) {
-  bool is_named = false;
-  ForEachWrite(request, [&](const Operation& write) {
-    is_named = is_named || write.key == revision.records.front().key ||
-               write.key == revision.records.back().key;
+  return AnyWrite(request, [&](const Operation& write) {
+    return write.key == revision.records.front().key || write.key == revision.records.back().key;
   });
-  return is_named;
 }
 
 }  // namespace rescue::etcd

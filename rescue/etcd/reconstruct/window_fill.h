@@ -37,7 +37,7 @@ class WindowFill {
   Status Fill(bool is_newest);
   // Goes on after the last anchor, and sets the end of the result.
   void Finish();
-  // Supplies the last writes of keys whose exact revision or sub revision is unknown.
+  // Supplies the last writes of keys whose exact revision or sub revision is unknown (older_wal.cc).
   void SupplyMissingWrites();
   // The sender of a guarded write has seen the revision that it names.
   void NoteLostRevisions();
@@ -74,6 +74,7 @@ class WindowFill {
   ReplayedSegment ReplayNext(std::span<const PendingWrite> writes, Presume presume);
   void Accept(const ReplayedSegment& segment);
   void Supply(const ReplayedWrite& write);
+  void SupplyRecord(const Revision& revision, const WrittenRecord& written, bool is_exact);
   bool IsWrittenElsewhere(const RevisionRecords& revision);
 
   // window_end.cc

@@ -1,15 +1,9 @@
 // Turns explained writes into records, and unexplained ones into doubts.
 #include "rescue/etcd/mvcc/bump.h"
-#include "rescue/etcd/reconstruct/older_wal.h"
 #include "rescue/etcd/reconstruct/window_fill.h"
 
 namespace rescue::etcd {
 namespace {
-
-SuppliedRecord EncodeRecord(const Revision& revision, const WrittenRecord& written, bool is_exact) {
-  const KeyRecord record = RecordOf(revision, written);
-  return {EncodeRecordKey(record), EncodeRecordValue(record), is_exact};
-}
 
 // Returns the sub-revision of each record. The replay misses the deletion of a key that a
 // compaction has removed altogether, so the records that are `held` show where the later ones
@@ -29,21 +23,6 @@ std::vector<std::uint64_t> PlaceRecords(const ReplayedWrite& write,
 }
 
 }  // namespace
-
-void WindowFill::SupplyMissingWrites() {
-  MissingWrites missing = FindMissingWrites(writes_, *history_, sources_.pages.compacted());
-  for (const auto& [main, record] : missing.writes) {
-    const RevisionRecords* const held = evidence().Find(main);
-    Revision revision{main, 0};
-    if (held != nullptr) revision.sub = held->records.back().revision.sub + 1;
-    const auto after = fill_.records.lower_bound({main + 1, 0});
-    if (after != fill_.records.begin() && std::prev(after)->first.main == main) {
-      revision.sub = std::max(revision.sub, std::prev(after)->first.sub + 1);
-    }
-    fill_.records[revision] = EncodeRecord(revision, record, /*is_exact=*/false);
-  }
-  std::ranges::move(missing.doubts, std::back_inserter(fill_.doubts));
-}
 
 void WindowFill::NoteLostRevisions() {
   for (const PendingWrite& write : writes_) {
@@ -115,12 +94,17 @@ void WindowFill::Supply(const ReplayedWrite& write) {
       fill_.doubts.push_back({record.key, write.revision, Harm::kLost});
       continue;
     }
-    const Revision revision{write.revision, subs[at]};
-    fill_.records[revision] = EncodeRecord(revision, record, record.is_exact && !write.is_presumed);
+    SupplyRecord({write.revision, subs[at]}, record, record.is_exact && !write.is_presumed);
   }
   fill_.explained.Add(write.revision, write.revision);
   fill_.verified.Add(write.revision, write.revision);
   fill_.holes.Remove(write.revision, write.revision);
+}
+
+void WindowFill::SupplyRecord(const Revision& revision, const WrittenRecord& written,
+                              bool is_exact) {
+  const KeyRecord record = RecordOf(revision, written);
+  fill_.records[revision] = {EncodeRecordKey(record), EncodeRecordValue(record), is_exact};
 }
 
 // If etcd has started from a stale tree, it has applied requests under wrong revisions.
