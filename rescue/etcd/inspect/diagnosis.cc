@@ -257,8 +257,7 @@ std::string Label(const raftlog::Member& member) {
 void CompareStores(std::string_view here, const MemberStore& store, std::string_view there,
                    const MemberStore& other, std::vector<std::string>& lines) {
   for (const auto& [id, member] : store.members) {
-    const auto it = other.members.find(id);
-    if (it == other.members.end()) {
+    if (!other.members.contains(id)) {
       lines.push_back(fmt::format("member {} is in {}, but not in {}", Label(member), here, there));
     }
   }

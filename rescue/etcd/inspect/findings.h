@@ -208,6 +208,8 @@ std::string FindWrongContent(const Findings& findings);
 // Returns true if the database has damage on which etcd exits.
 bool HasFatalDamage(const Findings& findings);
 
+// Sets the findings that come from the entries of `findings.log` (inspect_entries.cc).
+Status InspectEntries(const FileView& data, Findings& findings);
 // Sets all findings that compare the database, which is `file`, with the WAL. Without `is_thorough`
 // that is only `history`, and `replays_wal` adds `full_replay`. Corrupt pages are no error.
 Status CompareWithWal(const FileView& data, const ReadableFile& file, bool is_thorough,

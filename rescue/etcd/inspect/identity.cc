@@ -9,10 +9,7 @@ namespace {
 using raftlog::Member;
 
 // Everyone that any place names, newest knowledge last.
-struct Crowd {
-  std::map<std::uint64_t, Member> members;
-  std::set<std::uint64_t> removed;
-
+struct Crowd : MemberStore {
   void Know(const Member& member) {
     if (removed.contains(member.id)) return;
     Member& known = members[member.id];
@@ -100,10 +97,9 @@ Crowd CrowdFromBackend(const Findings& findings, bool trust_log) {
 }
 
 std::optional<Crowd> CrowdFromReplay(const Findings& findings) {
-  if (!findings.log) return std::nullopt;
   const auto state = Replay(findings, RuleFor(findings), findings.LastIndex());
   if (!state) return std::nullopt;
-  return Crowd{MembersAfter(findings, *state), state->store.removed};
+  return Crowd{{MembersAfter(findings, *state), state->store.removed}};
 }
 
 // Which member this is, when no log says so.
@@ -149,8 +145,7 @@ Member LastKnown(const Findings& findings, std::uint64_t id) {
 
 std::uint64_t FirstEightBytes(ByteView bytes) {
   const Sha1Digest digest = Sha1(bytes);
-  ByteReader reader{ByteView(digest)};
-  return reader.Read<ub64>()->Get();
+  return ByteReader(digest).Read<ub64>()->Get();
 }
 
 // Host and port as Go's net.SplitHostPort divides them; empty when it would refuse.
@@ -270,10 +265,7 @@ Result<Identity> Identify(const Findings& findings, const std::string& name) {
 
 std::uint64_t DeriveMemberId(std::vector<std::string> peer_urls, std::string_view token) {
   std::sort(peer_urls.begin(), peer_urls.end());
-  std::string text;
-  for (const auto& url : peer_urls) text += url;
-  text += token;
-  return FirstEightBytes(AsBytes(text));
+  return FirstEightBytes(AsBytes(fmt::format("{}{}", fmt::join(peer_urls, ""), token)));
 }
 
 std::uint64_t DeriveClusterId(std::vector<std::uint64_t> member_ids) {

@@ -6,8 +6,6 @@
 #include "rescue/etcd/bolt/meta.h"
 #include "rescue/etcd/inspect/destroyed_values.h"
 #include "rescue/etcd/inspect/findings.h"
-#include "rescue/etcd/inspect/identity.h"
-#include "rescue/etcd/inspect/inspect_entries.h"
 #include "rescue/etcd/inspect/kept_pages.h"
 #include "rescue/etcd/inspect/lease_renewal.h"
 #include "rescue/etcd/inspect/read_progress.h"
@@ -220,17 +218,6 @@ Status ReadPastCorruption(const FileView& data, Findings& findings) {
   return {};
 }
 
-// For a quick inspection: the previous commit, if its small buckets can be read.
-std::optional<edit::Edit> PlanOlderState(const FileView& data, const ReadableFile& file,
-                                         const std::string& path) {
-  const auto edit = bolt::PlanOlderState(file, path);
-  if (!edit || !*edit) return std::nullopt;
-  const auto older = edit::MakeOverlay(data, {**edit});
-  const auto backend = older ? ReadBackend(**older, path) : Fail(older.error());
-  if (!backend || !backend->problems.empty()) return std::nullopt;
-  return **edit;
-}
-
 Result<Findings> InspectFiles(const FileView& data, const FileView& unwatched,
                               const InspectOptions& options, Recovery recovery) {
   const auto member = data.Stat("member");
@@ -292,10 +279,10 @@ Result<Findings> InspectAndRecover(const FileView& data, const FileView& unwatch
     const auto backend = file ? ReadBackend(**file, kBackendPath) : Fail(file.error());
     const bool is_unreadable = file && (!backend || !backend->problems.empty());
     const auto older = is_unreadable && !options.recover
-                           ? PlanOlderState(data, **file, std::string(kBackendPath))
+                           ? ReadPreviousCommit(data, **file, std::string(kBackendPath))
                            : std::nullopt;
     if (!older) return InspectFiles(data, unwatched, options, {});
-    ASSIGN_OR_RETURN(Findings findings, InspectAmended(data, unwatched, options, {*older}));
+    ASSIGN_OR_RETURN(Findings findings, InspectAmended(data, unwatched, options, {older->edit}));
     if (!findings.amends.empty()) findings.backend->meta_problem = "the last commit is corrupt";
     return findings;
   }

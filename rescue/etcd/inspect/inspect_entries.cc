@@ -1,6 +1,5 @@
-#include "rescue/etcd/inspect/inspect_entries.h"
-
-#include "rescue/etcd/inspect/identity.h"
+// The part of an inspection that reads the membership changes and the unapplied entries of the WAL.
+#include "rescue/etcd/inspect/findings.h"
 
 namespace rescue::etcd {
 namespace {

@@ -67,7 +67,10 @@ class Recoverer {
         inspect_(inspect) {}
 
   Result<Findings> Run() {
-    ReadPreviousCommit();
+    // The pages of the previous commit are free, so a read error there is no reason to stop.
+    if (const auto file = unwatched_.Open(found_.backend_path)) {
+      previous_ = ReadPreviousCommit(unwatched_, **file, found_.backend_path);
+    }
     RETURN_IF_ERROR(FindCause());
     const bool is_suspect = !cause_.empty();
     // A difference between the commits may be the fault of the previous one.
@@ -101,18 +104,6 @@ class Recoverer {
 
   bool SeemsIntact() const { return cause_.empty() && !MayHaveNewerPages(); }
   bool HasFlaws() const { return found_.check && !found_.check->flaws.empty(); }
-
-  // Its pages are free, so a read error there is no reason to stop.
-  void ReadPreviousCommit() {
-    const auto file = unwatched_.Open(found_.backend_path);
-    if (!file) return;
-    const auto edit = bolt::PlanOlderState(**file, found_.backend_path);
-    if (!edit || !*edit) return;
-    auto view = edit::MakeOverlay(unwatched_, {**edit});
-    auto backend = view ? ReadBackend(**view, found_.backend_path) : Fail(view.error());
-    if (!backend || !backend->problems.empty()) return;
-    previous_ = {**edit, *std::move(view), *std::move(backend)};
-  }
 
   bool WalContinuesPrevious() const {
     return previous_ && found_.log &&
@@ -313,12 +304,6 @@ class Recoverer {
     if (loss.has_gaps || !found_.torn_values.empty()) found_.recovery.cause = cause_;
   }
 
-  struct PreviousCommit {
-    edit::WriteRange edit;  // makes it the current one
-    std::unique_ptr<FileView> view;
-    Backend backend;
-  };
-
   const FileView& data_;
   const FileView& unwatched_;
   Findings found_;
@@ -329,6 +314,16 @@ class Recoverer {
 };
 
 }  // namespace
+
+std::optional<PreviousCommit> ReadPreviousCommit(const FileView& data, const ReadableFile& file,
+                                                 const std::string& path) {
+  const auto edit = bolt::PlanOlderState(file, path);
+  if (!edit || !*edit) return std::nullopt;
+  auto view = edit::MakeOverlay(data, {**edit});
+  auto backend = view ? ReadBackend(**view, path) : Fail(view.error());
+  if (!backend || !backend->problems.empty()) return std::nullopt;
+  return PreviousCommit{**edit, *std::move(view), *std::move(backend)};
+}
 
 DamagedMember AsDamagedMember(const FileView& data, const Findings& findings) {
   return {.data = data,

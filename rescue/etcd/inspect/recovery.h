@@ -10,6 +10,15 @@
 
 namespace rescue::etcd {
 
+struct PreviousCommit {
+  edit::WriteRange edit;  // makes it the current one
+  std::unique_ptr<FileView> view;
+  Backend backend;
+};
+// `file` is `path` in `data`. Returns nullopt unless the small buckets of that commit can be read.
+std::optional<PreviousCommit> ReadPreviousCommit(const FileView& data, const ReadableFile& file,
+                                                 const std::string& path);
+
 // `findings` describe `data` as it is. Both must outlive the result.
 DamagedMember AsDamagedMember(const FileView& data, const Findings& findings);
 

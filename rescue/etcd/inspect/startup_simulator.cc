@@ -42,10 +42,6 @@ Start ChooseMark(const Findings& findings, std::uint64_t commit) {
   return start;
 }
 
-std::set<std::uint64_t> AsSet(const std::vector<std::uint64_t>& ids) {
-  return {ids.begin(), ids.end()};
-}
-
 void ApplyToRaft(BootState& state, const MemberChange& change) {
   if (change.type == ConfChangeType::kUpdateNode) return;
   state.voters.erase(change.id);
@@ -145,10 +141,11 @@ Result<BootState> Replay(const Findings& findings, BootRule rule, std::uint64_t 
   MemberList v2_store;
   const auto known = KnownMembers(findings);
   if (start.snap != nullptr) {
-    state.voters = AsSet(start.snap->metadata.conf_state.voters);
-    state.learners = AsSet(start.snap->metadata.conf_state.learners);
+    const raftlog::ConfState& configured = start.snap->metadata.conf_state;
+    state.voters.insert(configured.voters.begin(), configured.voters.end());
+    state.learners.insert(configured.learners.begin(), configured.learners.end());
     v2_store = MemberList({start.snap->store.members, start.snap->store.removed});
-    if (!start.snap->metadata.conf_state.voters_outgoing.empty()) {
+    if (!configured.voters_outgoing.empty()) {
       return Damaged("joint-configuration",
                      fmt::format("cannot replay from the snapshot at entry {}: it has a joint Raft "
                                  "configuration, which etcd never writes",

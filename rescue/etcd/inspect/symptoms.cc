@@ -1,4 +1,4 @@
-// What shows that a database is corrupt (findings.h).
+// What shows that a database is corrupt, or that the WAL lacks its writes (findings.h).
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/etcd/mvcc/bump.h"
@@ -50,6 +50,25 @@ void LookForSkippedWrites(Findings& findings) {
 }
 
 }  // namespace
+
+bool WalHasLostWrites(const Findings& findings) {
+  if (findings.lacks_only_applied_entries) return false;
+  return findings.log && (findings.log->end.kind == raftlog::LogEndKind::kDamaged ||
+                          findings.ConsistentIndex() > findings.LastIndex());
+}
+
+bool IsWalOlder(const Findings& findings) {
+  // What the corrupt part of a WAL has held is not known.
+  return findings.log && findings.log->end.kind != raftlog::LogEndKind::kDamaged &&
+         findings.ConsistentIndex() > findings.LastIndex();
+}
+
+std::string DescribeOlderWal(const Findings& findings) {
+  return fmt::format("the WAL is {} entry {}, but the database has applied entry {})",
+                     IsWalOlder(findings) ? "older than the database (it ends at"
+                                          : "corrupt (etcd can read it only up to",
+                     findings.LastIndex(), findings.ConsistentIndex());
+}
 
 std::string FindCorruptStructure(const Findings& findings) {
   if (findings.backend_error) return findings.backend_error->message;

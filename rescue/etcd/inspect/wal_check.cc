@@ -31,14 +31,12 @@ std::size_t CountUnderCurrentRules(std::span<const WalRequest> window, std::uint
 
 // Returns true if the request puts a key of this revision with a value of the same length.
 bool IsNearMiss(const KeyRequest& request, const RevisionRecords& revision) {
-  bool found = false;
-  ForEachWrite(request, [&](const Operation& write) {
-    found = found || std::ranges::any_of(revision.records, [&](const HeldRecord& record) {
-              return write.kind == Operation::Kind::kPut && write.key == record.key &&
-                     write.value.size() == LengthIn(record.state.value);
-            });
+  return AnyWrite(request, [&](const Operation& write) {
+    return std::ranges::any_of(revision.records, [&](const HeldRecord& record) {
+      return write.kind == Operation::Kind::kPut && write.key == record.key &&
+             write.value.size() == LengthIn(record.state.value);
+    });
   });
-  return found;
 }
 
 // Returns the smallest number of records that the operation leaves if it writes at all.
@@ -86,10 +84,9 @@ class MismatchFinder {
     const RevisionRecords& revision = revisions_[i];
     const auto older = revisions_.subspan(i + 1);
     const auto neighbours = older.first(std::min(kNeighbours, older.size()));
-    const auto matched = std::ranges::count_if(
-        neighbours, [](const RevisionRecords& it) { return it.writer.has_value(); });
-    const auto below = std::ranges::find_if(
-        neighbours, [](const RevisionRecords& it) { return it.writer.has_value(); });
+    const auto has_writer = [](const RevisionRecords& it) { return it.writer.has_value(); };
+    const auto matched = std::ranges::count_if(neighbours, has_writer);
+    const auto below = std::ranges::find_if(neighbours, has_writer);
     const std::size_t end =
         below != neighbours.end() ? *below->writer : std::min(next_ + 1, window_.size());
     const bool follows_writer =
