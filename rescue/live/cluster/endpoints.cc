@@ -5,7 +5,6 @@
 #include "rescue/live/cluster/member_client.h"
 #include "rescue/live/cluster/member_queries.h"
 #include "rescue/live/cluster/peer_probe.h"
-#include "rescue/live/cluster/probe_result.h"
 
 namespace rescue::live {
 namespace {

@@ -33,7 +33,7 @@ std::vector<Member> FindCallers(const Member& self, std::vector<std::string> url
     for (std::string& host :
          host::RemoteHostsAt(static_cast<unsigned>(http::NumberIn(server.port)))) {
       server.host = std::move(host);
-      urls.push_back(fmt::format("{}://{}", server.tls ? "https" : "http", server.Authority()));
+      urls.push_back(server.Text());
     }
   }
   std::vector<Member> callers;
@@ -121,8 +121,7 @@ Member AtNewAddress(Member stored, const Member& configured) {
     http::Server server = http::Server::Of(url);
     if (server.host != old_host) continue;
     server.host = http::Server::Of(configured.peer_urls.front()).host;
-    client_urls.push_back(
-        fmt::format("{}://{}", server.tls ? "https" : "http", server.Authority()));
+    client_urls.push_back(server.Text());
   }
   stored.peer_urls = configured.peer_urls;
   stored.client_urls = std::move(client_urls);

@@ -2,10 +2,8 @@
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>
-#include <openssl/x509v3.h>
 
 #include "rescue/advice/node/certificates.h"
-#include "rescue/common/base/command.h"
 #include "rescue/common/base/linked_files.h"
 #include "rescue/common/base/trusted_cas.h"
 

@@ -44,16 +44,11 @@ HashAnswer AskForHash(const datadir::Target& target, const Peer& peer, std::uint
   const auto document = ParseJson(response->body);
   if (!document) return answer;
   // Go leaves out a field that is 0, and the compact revision is -1 before the first compaction.
-  const auto number = [&](const char* path) {
-    const nlohmann::json::json_pointer pointer(path);
-    const bool is_set = document->contains(pointer) && document->at(pointer).is_number_unsigned();
-    return is_set ? document->at(pointer).get<std::uint64_t>() : 0;
-  };
-  if (number("/header/revision") == 0) return answer;
-  answer.revision = number("/header/revision");
+  if (NumberAt(*document, "/header/revision") == 0) return answer;
+  answer.revision = NumberAt(*document, "/header/revision");
   const causes::KeyHash hash = {revision == 0 ? *answer.revision : revision,
-                                number("/compact_revision"),
-                                static_cast<std::uint32_t>(number("/hash"))};
+                                NumberAt(*document, "/compact_revision"),
+                                static_cast<std::uint32_t>(NumberAt(*document, "/hash"))};
   // For the compact revision itself, etcd may return a cached hash of the history before it.
   answer.is_compacted = revision != 0 && hash.compact_revision >= revision;
   if (!answer.is_compacted) answer.hash = hash;

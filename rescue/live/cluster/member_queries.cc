@@ -29,10 +29,9 @@ bool IsClosedLocalPort(const std::string& url) {
   return !addresses.local.empty() && !addresses.has_others && !host::IsListenedTo(port);
 }
 
-PeerPortAnswers DescribeFailure(const std::string& url, const Error& error,
-                                bool completed_handshake) {
+Peer DescribeFailure(const std::string& url, const Error& error, bool completed_handshake) {
   namespace failure = http::failure;
-  PeerPortAnswers answers;
+  Peer answers;
   const auto set = [&](Contact contact, std::string problem) {
     answers.contact = contact;
     answers.problem = std::move(problem);
@@ -135,8 +134,8 @@ LocalAddresses FindLocalAddresses(const std::string& url) {
 
 // The handlers are in etcd's server/etcdserver/api/etcdhttp/peer.go.
 void QueryPeerPort(const std::string& url, const http::Options& options,
-                   const std::function<void(const PeerPortAnswers&)>& publish) {
-  PeerPortAnswers answers;
+                   const std::function<void(const Peer&)>& publish) {
+  Peer answers;
   if (!IsHttpUrl(url)) {
     answers.problem = "unsupported peer URL";
     return publish(answers);
@@ -165,7 +164,7 @@ void QueryPeerPort(const std::string& url, const http::Options& options,
   answers.members = ParseMemberList(members->body);
   publish(answers);
 
-  answers.is_leader = AskWhetherLeader(client, url);
+  answers.is_leader = Fact::Observed(AskWhetherLeader(client, url));
   publish(answers);
 
   // This handler starts with a linearizable read. etcd 3.4 does not have it.
@@ -173,9 +172,9 @@ void QueryPeerPort(const std::string& url, const http::Options& options,
   if (read && read->status == 200) answers.read = ReadCheck::kConfirmed;
   if (read && read->status == 404) answers.read = ReadCheck::kUnsupported;
   publish(answers);
-  while (answers.read == ReadCheck::kUnsupported && answers.is_leader == false &&
+  while (answers.read == ReadCheck::kUnsupported && answers.is_leader.is_no() &&
          PauseBeforeNextQuery(options.limits.stop)) {
-    answers.is_leader = AskWhetherLeader(client, url).value_or(false);
+    answers.is_leader = Fact::Observed(AskWhetherLeader(client, url).value_or(false));
     publish(answers);
   }
 }

@@ -7,26 +7,12 @@
 
 namespace rescue::live {
 
-// What one connection to a peer URL has shown so far.
-struct PeerPortAnswers {
-  Contact contact = Contact::kUnknown;
-  std::string problem;
-  bool timed_out = false;
-  bool is_unreachable = false;  // the network did not deliver the connection request
-  bool is_unresolved = false;
-  bool is_on_this_machine = false;
-  std::string certificate_problem;
-  std::string url;
-  std::uint64_t cluster_id = 0;
-  std::vector<raftlog::Member> members;
-  std::optional<bool> is_leader;
-  ReadCheck read = ReadCheck::kUnanswered;
-};
-
 // Both functions call `publish` whenever they have learned more. They may repeat a question until
 // `options.limits.stop` is requested.
+
+// Publishes what one connection to a peer URL has shown so far. Peer::member is left empty.
 void QueryPeerPort(const std::string& url, const http::Options& options,
-                   const std::function<void(const PeerPortAnswers&)>& publish);
+                   const std::function<void(const Peer&)>& publish);
 // Publishes whether the member reports a leader, or nullopt if its client port does not tell.
 // An answer counts only if it is from the member with the ID `id`, unless that is 0.
 void QueryClientPort(const std::vector<std::string>& urls, std::uint64_t id,

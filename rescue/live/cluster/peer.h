@@ -21,6 +21,7 @@ enum class ReadCheck { kUnanswered, kUnsupported, kConfirmed };
 struct Peer {
   raftlog::Member member;
   Contact contact = Contact::kUnknown;
+  bool timed_out = false;           // the connection or the response took too long
   bool is_unreachable = false;      // with kUnknown: a connection was tried
   bool is_unresolved = false;       // with kUnknown: its host name does not resolve
   bool is_on_this_machine = false;  // with kRefused: its address is one of this machine's

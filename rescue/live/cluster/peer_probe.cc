@@ -114,9 +114,9 @@ void ResolveNames(const std::vector<Member>& members) {
 // time is over.
 class Probe {
  public:
-  Probe(const datadir::Target& target, const ProbeScope& scope, const std::vector<Member>& members,
+  Probe(const datadir::Target& target, std::uint64_t self_id, const std::vector<Member>& members,
         Detail detail)
-      : target_(target), scope_(scope), detail_(detail), progress_(members.size()) {
+      : target_(target), self_id_(self_id), detail_(detail), progress_(members.size()) {
     for (const Member& member : members) answers_.push_back({member});
   }
   ~Probe() { stop_.request_stop(); }
@@ -131,8 +131,7 @@ class Probe {
     while (Elapsed() < kProbeTime && !Advance()) {
       changed_.wait_for(lock, std::min(kBetweenConclusions, kProbeTime - Elapsed()));
     }
-    ProbeScope scope = scope_;
-    scope.elapsed = std::min(Elapsed(), kProbeTime);
+    const ProbeScope scope{.self_id = self_id_, .elapsed = std::min(Elapsed(), kProbeTime)};
     lock.unlock();
     stop_.request_stop();
     threads_.clear();
@@ -182,7 +181,7 @@ class Probe {
       answers_[member].attempts.emplace_back();
       ++progress_[member].running;
       threads_.emplace_back([this, member, attempt, url, options] {
-        QueryPeerPort(url, options, [&](const PeerPortAnswers& found) {
+        QueryPeerPort(url, options, [&](const Peer& found) {
           Update([&] { answers_[member].attempts[attempt] = found; });
         });
         Update([&] { --progress_[member].running; });
@@ -215,9 +214,7 @@ class Probe {
     return urls;
   }
 
-  bool IsLocal(const Peer& peer) const {
-    return scope_.self_id != 0 && peer.member.id == scope_.self_id;
-  }
+  bool IsLocal(const Peer& peer) const { return self_id_ != 0 && peer.member.id == self_id_; }
 
   void StartClientQuery(std::size_t member, const Peer& peer) {
     progress_[member].client_started = true;
@@ -241,8 +238,7 @@ class Probe {
     Progress& progress = progress_[member];
     const bool has_answered = peer.contact == Contact::kAnswered && !peer.has_leader.is_unknown();
     if (has_answered || peer.contact == Contact::kRejected) return true;
-    const bool timed_out =
-        std::ranges::any_of(answers_[member].attempts, &PeerPortAnswers::timed_out);
+    const bool timed_out = std::ranges::any_of(answers_[member].attempts, &Peer::timed_out);
     const bool may_change = progress.running > 0 || timed_out ||
                             peer.contact == Contact::kNoAnswer ||
                             peer.contact == Contact::kAnswered;
@@ -271,9 +267,7 @@ class Probe {
 
   // Starts the queries that are due. Returns whether the probe is complete.
   bool Advance() {
-    ProbeScope scope = scope_;
-    scope.elapsed = Elapsed();
-    scope.is_over = false;
+    const ProbeScope scope{.self_id = self_id_, .elapsed = Elapsed(), .is_over = false};
     const std::vector<Peer> peers = ConcludeProbe(answers_, scope);
     bool is_complete = true;
     for (std::size_t i = 0; i < std::min(peers.size(), kMaxProbedMembers); ++i) {
@@ -284,7 +278,7 @@ class Probe {
   }
 
   const datadir::Target& target_;
-  const ProbeScope scope_;
+  const std::uint64_t self_id_;
   const Detail detail_;
   const std::chrono::steady_clock::time_point start_ = std::chrono::steady_clock::now();
   http::TlsContext peer_tls_;
@@ -336,7 +330,7 @@ bool IsDnsDown(const datadir::Target& target, const std::vector<std::string>& ur
 std::vector<Peer> ProbePeers(const datadir::Target& target, const Member& self,
                              const std::vector<Member>& members, Detail detail) {
   ResolveNames(members);
-  return Probe(target, {.self_id = self.id}, members, detail).Run();
+  return Probe(target, self.id, members, detail).Run();
 }
 
 }  // namespace rescue::live

@@ -9,41 +9,26 @@ constexpr std::chrono::milliseconds kToProveLeader{500};
 
 // Orders the attempts at one member by how much they show. A refused connection counts only if
 // every peer URL refused, and an unreachable one only if all names have resolved.
-auto Rank(const PeerPortAnswers& answers) {
+auto Rank(const Peer& answers) {
   const int contact =
       answers.contact == Contact::kRefused ? -1 : std::to_underlying(answers.contact);
-  return std::tuple(contact, answers.read, answers.is_leader.has_value(), answers.is_unresolved);
+  return std::tuple(contact, answers.read, !answers.is_leader.is_unknown(), answers.is_unresolved);
 }
 
 // Of equally good attempts the last one counts, because it is the most recent.
-PeerPortAnswers BestAttempt(const MemberAnswers& answers) {
-  PeerPortAnswers best;
+Peer BestAttempt(const MemberAnswers& answers, const ProbeScope& scope) {
+  Peer best;
   best.problem = "peer URL unknown";
-  for (const PeerPortAnswers& attempt : answers.attempts) {
+  for (const Peer& attempt : answers.attempts) {
     if (&attempt == answers.attempts.data() || Rank(attempt) >= Rank(best)) best = attempt;
   }
-  return best;
-}
-
-Peer ToPeer(const MemberAnswers& answers, const PeerPortAnswers& best, const ProbeScope& scope) {
-  Peer peer{.member = answers.member,
-            .contact = best.contact,
-            .is_unreachable = best.is_unreachable,
-            .is_unresolved = best.is_unresolved,
-            .is_on_this_machine = best.is_on_this_machine,
-            .problem = best.problem,
-            .certificate_problem = best.certificate_problem,
-            .url = best.url,
-            .cluster_id = best.cluster_id,
-            .members = best.members,
-            .is_leader = Fact::Observed(best.is_leader),
-            .read = best.read};
+  best.member = answers.member;
   if (best.timed_out) {
     const std::chrono::duration<double> waited =
         std::chrono::floor<std::chrono::duration<int, std::ratio<1, 2>>>(scope.elapsed);
-    peer.problem = fmt::format("no response within {:g} s", waited.count());
+    best.problem = fmt::format("no response within {:g} s", waited.count());
   }
-  return peer;
+  return best;
 }
 
 // The voters of one member's cluster, counted by what the probe knows of them.
@@ -89,14 +74,14 @@ VoterCount CountVoters(const Peer& viewer, const std::vector<Peer>& peers, std::
   return count;
 }
 
-std::optional<bool> HasLeader(const Peer& peer, ReadCheck read, std::optional<bool> reports_leader,
+std::optional<bool> HasLeader(const Peer& peer, std::optional<bool> reports_leader,
                               const VoterCount& voters, const ProbeScope& scope) {
-  if (read == ReadCheck::kConfirmed) return true;
+  if (peer.read == ReadCheck::kConfirmed) return true;
   if (peer.contact == Contact::kNoAnswer) return std::nullopt;
   if (peer.contact != Contact::kAnswered) return reports_leader;
   // A leader that has lost its majority claims to lead until its election timeout.
   const bool cluster_has_leader = voters.has_claimant && voters.MajorityAnswered();
-  if (read == ReadCheck::kUnsupported && cluster_has_leader && reports_leader != false) {
+  if (peer.read == ReadCheck::kUnsupported && cluster_has_leader && reports_leader != false) {
     return true;
   }
   if (voters.QuorumIsImpossible() && (scope.is_over || scope.elapsed >= kToProveLeader)) {
@@ -114,14 +99,11 @@ std::vector<Peer> ConcludeProbe(const std::vector<MemberAnswers>& answers,
                                 const ProbeScope& scope) {
   std::vector<Peer> peers;
   peers.reserve(answers.size());
-  for (const MemberAnswers& member : answers) {
-    peers.push_back(ToPeer(member, BestAttempt(member), scope));
-  }
+  for (const MemberAnswers& member : answers) peers.push_back(BestAttempt(member, scope));
   for (std::size_t i = 0; i < peers.size(); ++i) {
     Peer& peer = peers[i];
     const VoterCount voters = CountVoters(peer, peers, scope.self_id);
-    peer.has_leader =
-        Fact::Observed(HasLeader(peer, peer.read, answers[i].reports_leader, voters, scope));
+    peer.has_leader = Fact::Observed(HasLeader(peer, answers[i].reports_leader, voters, scope));
   }
   return peers;
 }

@@ -8,8 +8,8 @@ namespace rescue::live {
 // Everything that a probe has received from one member so far.
 struct MemberAnswers {
   raftlog::Member member;
-  std::vector<PeerPortAnswers> attempts = {};  // one for each peer URL and try
-  std::optional<bool> reports_leader = {};     // on its client port
+  std::vector<Peer> attempts = {};          // one for each peer URL and try
+  std::optional<bool> reports_leader = {};  // on its client port
 };
 
 struct ProbeScope {

@@ -13,20 +13,20 @@ class ThreeMembers {
       raftlog::Member& member = list_.emplace_back();
       member.id = id;
       member.peer_urls = {fmt::format("http://10.0.0.{}:2380", id)};
-      answers.push_back({member, {PeerPortAnswers()}});
+      answers.push_back({member, {Peer()}});
     }
   }
 
   void Answers(std::size_t index, bool is_leader, ReadCheck read = ReadCheck::kUnanswered) {
-    PeerPortAnswers& attempt = answers[index].attempts.back();
+    Peer& attempt = answers[index].attempts.back();
     attempt.contact = Contact::kAnswered;
     attempt.cluster_id = 0xc1;
     attempt.members = list_;
-    attempt.is_leader = is_leader;
+    attempt.is_leader = Fact::Observed(is_leader);
     attempt.read = read;
   }
   void Fails(std::size_t index, Contact contact) {
-    PeerPortAnswers& attempt = answers[index].attempts.back();
+    Peer& attempt = answers[index].attempts.back();
     attempt.contact = contact;
     attempt.timed_out = contact == Contact::kNoAnswer || contact == Contact::kUnknown;
     attempt.is_unreachable = contact == Contact::kUnknown;
