@@ -6,7 +6,8 @@
 
 namespace rescue::live {
 
-// Errors: those of datadir::OpenDirectory and of RefuseDeleted (unlinked_files.h).
+// Errors: those of datadir::OpenDirectory; kRefused "deleted-files" if an etcd has files of this
+// directory open that are no longer there.
 Result<datadir::Target> OpenDirectory(const std::string& data_directory,
                                       const std::string& journal_directory,
                                       const std::string& log_directory = {});

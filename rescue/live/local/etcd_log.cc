@@ -219,20 +219,15 @@ TimeNs ConfiguredAt(const datadir::Target& target, const observe::NodeView& node
   // Docker rewrites its file whenever the container's state changes. Other flags need a new container.
   const bool has_flags = !manifest.empty() && LastName(manifest) != "config.v2.json";
   TimeNs newest = has_flags ? ModifiedAt(node.view(), manifest) : 0;
+  const auto consider = [&](std::string_view file) {
+    const auto path = node.files()->Find(file);
+    if (path) newest = std::max(newest, ModifiedAt(node.view(), *path));
+  };
   const std::string_view settings = target.places.host.settings.value;
-  if (const auto path = settings.empty() ? std::nullopt : node.files()->Find(settings)) {
-    newest = std::max(newest, ModifiedAt(node.view(), *path));
-  }
-  if (node.unit()) {
-    for (const std::string& file : std::views::values(node.unit()->places)) {
-      if (const auto path = node.files()->Find(file))
-        newest = std::max(newest, ModifiedAt(node.view(), *path));
-    }
-  }
+  if (!settings.empty()) consider(settings);
+  if (node.unit()) std::ranges::for_each(std::views::values(node.unit()->places), consider);
   const node::Manifest* const etcd = target.manifest();
-  if (const auto path = etcd != nullptr ? node.files()->Find(etcd->settings_file) : std::nullopt) {
-    newest = std::max(newest, ModifiedAt(node.view(), *path));
-  }
+  if (etcd != nullptr) consider(etcd->settings_file);
   if (etcd == nullptr || target.is_copy() || !etcd->program.starts_with('/')) return newest;
   // Installing a program, or a link to it, may keep an old modification time.
   for (const int flags : {0, AT_SYMLINK_NOFOLLOW}) {

@@ -5,8 +5,6 @@
 #include "rescue/advice/node/local_members.h"
 #include "rescue/common/base/linked_files.h"
 #include "rescue/common/base/text_encoding.h"
-#include "rescue/live/cluster/live_members.h"
-#include "rescue/live/cluster/peer_probe.h"
 #include "rescue/live/local/local_etcd.h"
 #include "rescue/live/local/running_etcds.h"
 #include "rescue/repair/observe/listed_members.h"

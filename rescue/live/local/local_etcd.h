@@ -34,7 +34,6 @@ class LocalEtcd {
 
   // Finds the state and the process again.
   State Look();
-  State state() const { return state_; }
   // Its ID is 0 if no process was found.
   const host::Process& process() const { return process_; }
   // Whether etcd has the lock and may be writing, as far as Look can tell.

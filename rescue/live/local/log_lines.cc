@@ -257,27 +257,16 @@ class RunSplitter {
   Trailer trailer_ = Trailer::kNone;
 };
 
-// Only kubelet restarts a pod's container, also after a failed liveness probe, and it keeps only the
-// newest log. Elsewhere, a signal shows that somebody has stopped etcd.
-bool KeepsRestarting(const std::vector<LoggedRun>& runs, const LogContext& context) {
-  const bool is_restarted_pod = context.restarts > 1;
+// Whether the last runs were recent and short, and `counts` is true of each. kubelet keeps only the
+// last of them, but counts the restarts.
+bool EndsInShortRuns(std::span<const LoggedRun> runs, const LogContext& context,
+                     const std::function<bool(const LoggedRun&)>& counts) {
   const auto is_short = [&](const LoggedRun& run) {
     return run.first_time > context.now - kCrashLoopSeconds &&
-           run.last_time - run.first_time < kShortRunSeconds &&
-           (is_restarted_pod || !run.was_signalled);
-  };
-  const std::size_t needed = is_restarted_pod ? 1 : 3;
-  return runs.size() >= needed && std::ranges::all_of(std::span(runs).last(needed), is_short);
-}
-
-// `runs` are over. kubelet keeps only the last of them, but counts the restarts.
-bool IsSignalledRepeatedly(std::span<const LoggedRun> runs, const LogContext& context) {
-  const auto is_cut_short = [&](const LoggedRun& run) {
-    return run.was_signalled && run.first_time > context.now - kCrashLoopSeconds &&
-           run.last_time - run.first_time < kShortRunSeconds;
+           run.last_time - run.first_time < kShortRunSeconds && counts(run);
   };
   const std::size_t needed = context.restarts > 1 ? 1 : 3;
-  return runs.size() >= needed && std::ranges::all_of(runs.last(needed), is_cut_short);
+  return runs.size() >= needed && std::ranges::all_of(runs.last(needed), is_short);
 }
 
 }  // namespace
@@ -296,7 +285,11 @@ EtcdLog ParseEtcdLog(const std::vector<std::string>& texts, const LogContext& co
       !run->has_etcd_lines() && !run->has_failed() && run->last_time > context.now - kBufferSeconds;
   const bool is_unfinished = is_fatal_line_cut || may_be_in_script ||
                              (!run->has_fatal_line() && (context.is_starting || may_lag));
-  const bool keeps_restarting = KeepsRestarting(runs, context);
+  // Only kubelet restarts a pod's container, also after a failed liveness probe. Elsewhere, a signal
+  // shows that somebody has stopped etcd.
+  const bool keeps_restarting = EndsInShortRuns(runs, context, [&](const LoggedRun& it) {
+    return context.restarts > 1 || !it.was_signalled;
+  });
   const bool takes_previous = is_unfinished && runs.size() > 1 &&
                               (run[-1].has_failed() || run[-1].has_given_up(keeps_restarting));
   if (takes_previous) --run;
@@ -317,7 +310,7 @@ EtcdLog ParseEtcdLog(const std::vector<std::string>& texts, const LogContext& co
   }
   const auto ended = std::span(runs).first(runs.size() - (context.is_running ? 1 : 0));
   log.was_signalled = !ended.empty() && ended.back().was_signalled;
-  log.is_signalled_repeatedly = IsSignalledRepeatedly(ended, context);
+  log.is_signalled_repeatedly = EndsInShortRuns(ended, context, &LoggedRun::was_signalled);
   log.keeps_restarting = keeps_restarting;
   return std::move(run->result);
 }

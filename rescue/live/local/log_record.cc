@@ -9,11 +9,6 @@ namespace {
 
 constexpr std::size_t kMaxPrefixLength = 160;
 
-std::string TextField(const nlohmann::json& record, const char* name) {
-  const auto field = record.is_object() ? record.find(name) : record.end();
-  return field != record.end() && field->is_string() ? field->get<std::string>() : "";
-}
-
 // Takes RFC 3339, the local time that etcd 3.4 writes, or seconds since 1970. Returns 0 otherwise.
 std::int64_t TimeAtStartOf(std::string_view text) {
   std::string start(text.substr(0, 48));
@@ -52,8 +47,8 @@ void RemoveEnvelope(std::string_view line, LogRecord& record) {
   if (line.starts_with(R"({"log":)")) {
     const auto docker = ParseJson(line);
     if (!docker) return;
-    record.text = TextField(*docker, "log");
-    record.time = TimeAtStartOf(TextField(*docker, "time"));
+    record.text = TextAt(*docker, "/log");
+    record.time = TimeAtStartOf(TextAt(*docker, "/time"));
     record.is_partial = !record.text.ends_with('\n');
     return;
   }
@@ -113,9 +108,9 @@ LogRecord ReadLogRecord(std::string_view line, node::LogFormat format) {
 
 std::string MessageOfRecord(std::string_view text) {
   const auto record = ParseJson(text);
-  std::string message = record ? TextField(*record, "msg") : QuotedMessage(text);
+  std::string message = record ? TextAt(*record, "/msg") : QuotedMessage(text);
   if (message.empty()) return std::string(text);
-  const std::string error = record ? TextField(*record, "error") : "";
+  const std::string error = record ? TextAt(*record, "/error") : "";
   return error.empty() ? message : fmt::format("{}: {}", message, error);
 }
 

@@ -1,6 +1,5 @@
 #include "rescue/live/local/peer_sockets.h"
 
-#include "rescue/common/base/text_encoding.h"
 #include "rescue/etcd/inspect/startup_simulator.h"
 #include "rescue/live/local/running_etcds.h"
 #include "rescue/live/network/sockets.h"

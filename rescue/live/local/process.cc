@@ -49,7 +49,6 @@ Status Process::Kill() const {
   return FailErrno("kill", name_, errno);
 }
 
-// The start time is field 22 of proc_pid_stat(5), in clock ticks since boot.
 std::vector<pid_t> ProcessesNamed(std::string_view name) {
   std::vector<pid_t> found;
   for (const auto& entry : EntriesOf("/proc")) {
@@ -61,6 +60,7 @@ std::vector<pid_t> ProcessesNamed(std::string_view name) {
   return found;
 }
 
+// The start time is field 22 of proc_pid_stat(5), in clock ticks since boot.
 std::optional<std::chrono::milliseconds> AgeOf(pid_t process) {
   constexpr std::size_t kStartAfterName = 19;
   const std::string line = FirstLine(fmt::format("/proc/{}/stat", process));

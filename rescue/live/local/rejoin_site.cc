@@ -6,12 +6,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <filesystem>
-#include <ranges>
-
 #include "rescue/advice/node/quota.h"
 #include "rescue/advice/node/unit.h"
-#include "rescue/common/base/linked_files.h"
 #include "rescue/common/base/whole_file.h"
 #include "rescue/live/cluster/peer_probe.h"
 #include "rescue/live/local/process_state.h"

@@ -10,6 +10,7 @@
 #include "rescue/common/base/text_encoding.h"
 #include "rescue/common/base/unique_fd.h"
 #include "rescue/etcd/inspect/identity.h"
+#include "rescue/live/local/process.h"
 #include "rescue/live/local/remote_mounts.h"
 
 namespace rescue::node {
@@ -47,16 +48,15 @@ bool SharesMountNamespace(const fs::path& process) {
 }
 
 // Whether a process is this node's: it sees the same files, or a container runtime has started it.
-bool IsOfThisNode(const fs::path& process) {
+bool IsOfThisNode(pid_t id) {
+  const fs::path process = fmt::format("/proc/{}", id);
   if (SharesMountNamespace(process)) return true;
   const std::string groups = ReadTextOrEmpty(process / "cgroup");
   if (groups == ReadTextOrEmpty("/proc/self/cgroup")) return false;
   constexpr std::string_view kRuntimes[] = {"kubepods", "docker", "crio", "cri-containerd",
                                             "libpod"};
   return IsInContainer(process.filename()) ||
-         std::ranges::any_of(kRuntimes, [&](std::string_view runtime) {
-           return groups.find(runtime) != std::string::npos;
-         });
+         std::ranges::any_of(kRuntimes, [&](auto runtime) { return groups.contains(runtime); });
 }
 
 // Of the mounts that cover a path, the last one is on top. In a chroot, none may cover it.
@@ -220,15 +220,8 @@ pid_t SandboxOf(const EtcdPod& pod) {
 
 std::vector<Running> RunningEtcds() {
   std::vector<Running> running;
-  std::error_code error;
-  for (const auto& entry : fs::directory_iterator("/proc", error)) {
-    const std::string name = entry.path().filename();
-    if (name.find_first_not_of("0123456789") != std::string::npos) continue;
-    std::ifstream file(entry.path() / "comm");
-    std::string program;
-    if (!std::getline(file, program) || program != "etcd" || !IsOfThisNode(entry.path())) continue;
-    const auto process = static_cast<pid_t>(std::stol(name));
-    if (IsProxy(process)) continue;
+  for (const pid_t process : host::ProcessesNamed("etcd")) {
+    if (!IsOfThisNode(process) || IsProxy(process)) continue;
     Running etcd;
     etcd.process = process;
     etcd.manifest = ArgumentsOf(process);
@@ -252,8 +245,7 @@ std::vector<std::string> FindLockedDirectories() {
   for (const pid_t process : host::FindFlockHolders()) {
     if (host::ProgramOf(process) == "etcd-rescue") continue;
     for (const std::string& seen : FindOpenDataDirectories(process)) {
-      const std::string here =
-          IsOfThisNode(fmt::format("/proc/{}", process)) ? PathHere(process, seen) : "";
+      const std::string here = IsOfThisNode(process) ? PathHere(process, seen) : "";
       if (here.size() > 1) directories.push_back(here);
     }
   }
