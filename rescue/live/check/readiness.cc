@@ -102,7 +102,6 @@ class LookAhead {
   void Worry(Topic topic, std::string text, Prose mend = {}) {
     ready_.concerns.push_back({topic, std::move(text), std::move(mend)});
   }
-  void Worry(Topic topic, const Error& error) { Worry(topic, error.message, error.hint); }
   void Praise(std::string text) { ready_.fine.push_back(std::move(text)); }
 
   Prose SaveStep() const {

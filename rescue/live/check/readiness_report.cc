@@ -1,7 +1,5 @@
 #include "rescue/live/check/readiness_report.h"
 
-#include <ranges>
-
 #include "rescue/common/base/step_list.h"
 #include "rescue/repair/report/steps_text.h"
 

@@ -3,7 +3,6 @@
 #include "rescue/advice/node/etcdctl.h"
 #include "rescue/etcd/backup/events.h"
 #include "rescue/etcd/backup/past.h"
-#include "rescue/etcd/kubernetes/key.h"
 #include "rescue/etcd/mvcc/online_sweep.h"
 #include "rescue/live/undelete/encryption_config.h"
 #include "rescue/live/undelete/versions.h"

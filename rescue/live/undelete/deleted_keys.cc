@@ -2,7 +2,6 @@
 
 #include "rescue/common/base/whole_file.h"
 #include "rescue/etcd/kubernetes/object.h"
-#include "rescue/etcd/mvcc/key_request.h"
 
 namespace rescue::undelete {
 namespace {

@@ -1,7 +1,5 @@
 #include "rescue/live/undelete/deleted_objects.h"
 
-#include <ranges>
-
 #include "rescue/common/base/text_encoding.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/kubernetes/object.h"

@@ -1,7 +1,6 @@
 #include "rescue/live/undelete/encryption.h"
 
 #include <openssl/evp.h>
-#include <openssl/params.h>
 #include <yaml-cpp/yaml.h>
 
 #include <bit>

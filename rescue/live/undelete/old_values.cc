@@ -3,7 +3,6 @@
 #include <numeric>
 #include <unordered_set>
 
-#include "rescue/common/base/activity.h"
 #include "rescue/etcd/mvcc/backend.h"
 #include "rescue/etcd/mvcc/key_filter.h"
 #include "rescue/etcd/mvcc/key_outline.h"
