@@ -6,7 +6,6 @@
 #include "rescue/common/base/rescue_image.h"
 #include "rescue/unlock/secret/prompt.h"
 #include "tui/linux_console.h"
-#include "tui/terminfo.h"
 #include "tui/view.h"
 
 namespace rescue::tui {

@@ -275,8 +275,7 @@ class Painter {
       const std::u32string key = ToCells(KeyName(command.action) + " " + command.label);
       if (WidthOf(keys + key) > width - 2) continue;
       keys += key + U"  ";
-      const bool has_boxes = !view_.choices.empty() && view_.choices.front().marked.has_value();
-      if (has_boxes && command.action == Action::kContinue) keys += U"Space Mark  ";
+      if (view_.has_boxes() && command.action == Action::kContinue) keys += U"Space Mark  ";
     }
     Put(size_.rows - 1, left + 1, keys, Style::kBar);
   }

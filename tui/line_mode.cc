@@ -27,16 +27,10 @@ void Print(const Line& line, std::size_t indent, std::size_t width, std::string&
   }
 }
 
-void Print(const std::vector<Line>& lines, std::size_t width, std::string& out) {
-  for (const auto& line : lines) Print(line, 0, width, out);
-}
-
 // A form asks for its fields one after the other; elsewhere the choices come first.
 bool IsForm(const View& view) {
   return !view.fields.empty() && (view.choices.size() <= 1 || view.takes_secret);
 }
-
-bool HasBoxes(const View& view) { return !view.choices.empty() && view.choices.front().marked; }
 
 std::string Value(const Field& field) {
   if (field.kind == Field::Kind::kToggle) return field.on ? "yes" : "no";
@@ -105,7 +99,7 @@ constexpr std::string_view kToScreen = "screen";
 
 std::string LineMode::Format(const std::vector<Line>& lines) const {
   std::string text;
-  Print(lines, width_, text);
+  for (const Line& line : lines) Print(line, 0, width_, text);
   return text;
 }
 
@@ -128,15 +122,9 @@ std::string LineMode::PrintView(const View& view) {
   } else {
     out += fmt::format("-- {} --\n\n", view.title);
   }
-  Print(view.body, width_, out);
-  if (!view.notice.empty()) {
-    out += "\n";
-    Print(view.notice, width_, out);
-  }
-  if (!view.question.empty()) {
-    out += "\n";
-    Print(Text(view.question), 0, width_, out);
-  }
+  out += Format(view.body);
+  if (!view.notice.empty()) out += "\n" + Format(view.notice);
+  if (!view.question.empty()) out += "\n" + Format({Text(view.question)});
   if ((!IsForm(view) || view.takes_secret) && !view.choices.empty()) {
     out += "\n";
     for (std::size_t i = 0; i < view.choices.size(); ++i) {
@@ -177,9 +165,10 @@ std::string LineMode::Prompt(const Model& model, const View& view) {
   }
   const auto choice = view.focused_choice();
   const std::string question =
-      choice ? fmt::format("{} [{}]", HasBoxes(view) ? "Number, or the numbers to mark" : "Number",
-                           *choice + 1)
-             : "Continue [Enter]";
+      choice
+          ? fmt::format("{} [{}]", view.has_boxes() ? "Number, or the numbers to mark" : "Number",
+                        *choice + 1)
+          : "Continue [Enter]";
   return fmt::format("\n({})\n{}: ", CommandsText(view), question);
 }
 
@@ -274,7 +263,7 @@ bool LineMode::IsAnswer(const Model& model, std::string_view line) const {
     }
   }
   for (std::size_t i = 1; i <= view.choices.size(); ++i) answers.push_back(std::to_string(i));
-  if (HasBoxes(view) && !line.empty() && line.size() <= 4 * view.choices.size()) {
+  if (view.has_boxes() && !line.empty() && line.size() <= 4 * view.choices.size()) {
     const auto numbers = Numbers(line.substr(0, line.find_last_not_of(", ") + 1));
     const auto known = [&](std::size_t number) { return number < view.choices.size(); };
     if (!numbers.empty() && std::ranges::all_of(numbers, known)) return true;

@@ -7,10 +7,6 @@ namespace {
 
 constexpr std::size_t kLogLines = 2000;
 
-bool Offers(const View& view, Action action) {
-  return compat::Contains(view.commands, action, &Command::action);
-}
-
 Page ScreenPage(const Model& model) {
   constexpr Page (*kPages[])(const Model&) = {
       DisksPage,   SecretPage,   SituationPage,     ConfirmPage, DonePage, OthersMayRunPage,
@@ -89,11 +85,6 @@ Effects OpenOverlay(Model& model, Overlay overlay) {
   return {};
 }
 
-void UseImageHints(Finished& finished) {
-  guide::UseImageHints(finished.status, &finished.outcome);
-  guide::UseImageHints(finished.examined);
-}
-
 }  // namespace
 
 int FunctionKeyOf(Action action) {
@@ -152,7 +143,7 @@ void SeeDevices(Model& model, const std::set<std::string>& devices) {
 
 Effects Do(Model& model, Action action) {
   const Page page = CurrentPage(model);
-  if (!Offers(page.view, action)) return {};
+  if (!compat::Contains(page.view.commands, action, &Command::action)) return {};
   switch (action) {
     case Action::kContinue:
       return page.on_enter ? page.on_enter(model) : Effects{};
@@ -227,7 +218,10 @@ Effects Hear(Model& model, Report report) {
     return {};
   }
   auto& finished = std::get<Finished>(report);
-  if (model.setup.appliance) UseImageHints(finished);
+  if (model.setup.appliance) {
+    guide::UseImageHints(finished.status, &finished.outcome);
+    guide::UseImageHints(finished.examined);
+  }
   if (!finished.status) {
     const Error& error = finished.status.error();
     Log(model, "Error: " + error.message);

@@ -129,7 +129,6 @@ void AddNames(const Model& model, Page& page) {
 void ShowRepair(const Model& model, Page& page) {
   const std::vector<raftlog::Member> removed = MembersToSwitchOff(model);
   if (removed.empty()) {
-    page.view.question = "What do you want to do?";
     AddRepair(model, "", page);
   } else {
     page.view.question = fmt::format("{} {} switched off, or lost for good?",
@@ -144,7 +143,6 @@ void ShowRepair(const Model& model, Page& page) {
 }
 
 void ShowNothingToDo(const Model& model, Page& page) {
-  page.view.question = "What do you want to do?";
   AddLeave(model, page);
   if (model.chosen().proposal->outcome.former) {
     page.Add(Choice{"Show the steps that follow the last rescue"}, [](Model& m) {
@@ -165,7 +163,6 @@ void ShowOtherCure(const Model& model, Page& page) {
 }
 
 void ShowNoRepair(const Model& model, Page& page) {
-  page.view.question = "What do you want to do?";
   // A wrong name gives the member another one's address, so no name is the default.
   AddLeave(model, page);
   AddNames(model, page);
@@ -177,13 +174,11 @@ void ShowNoRepair(const Model& model, Page& page) {
 }
 
 void ShowInterrupted(const Model& model, Page& page) {
-  page.view.question = "What do you want to do?";
   AddUndo(model, page);
   AddLeave(model, page);
 }
 
 void ShowNoData(const Model& model, Page& page) {
-  page.view.question = "What do you want to do?";
   const bool has_backups = !model.backups.empty() || !model.chosen().backups.empty();
   if (has_backups) AddBackups(page);
   AddLeave(model, page);
@@ -192,7 +187,6 @@ void ShowNoData(const Model& model, Page& page) {
 
 void ShowMajority(const Model& model, Page& page) {
   if (IsMajorityUnsafeToBoot(model)) {
-    page.view.question = "What do you want to do?";
     AddLeave(model, page);
     return AddAlternatives(model, "", page);
   }
@@ -227,6 +221,7 @@ Page SituationPage(const Model& model) {
   if (NeedsMasterSecret(model)) {
     page.Add(Choice{"First enter the master secret, to recover more data"}, AskForMasterSecret);
   }
+  page.view.question = "What do you want to do?";  // unless the verdict has its own
   kShow[static_cast<std::size_t>(verdict)](model, page);
   if (verdict == Verdict::kRepair || verdict == Verdict::kInterrupted) {
     AddReadOnlyRefusal(model, page);

@@ -9,8 +9,6 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "tui/terminfo.h"
-
 namespace rescue::tui {
 namespace {
 

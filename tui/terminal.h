@@ -12,6 +12,9 @@
 
 namespace rescue::tui {
 
+// Whether terminfo has this type, and the type can move its cursor and clear its screen.
+bool CanMoveCursor(const std::string& type);
+
 class Terminal {
  public:
   // `type` as in $TERM. Null for one that terminfo does not know or that cannot move its cursor,

@@ -4,7 +4,6 @@
 #include <clocale>
 
 #include "tui/scenes_testing.h"
-#include "tui/terminfo.h"
 #include "tui/view.h"
 
 namespace rescue::tui {

@@ -1,14 +1,15 @@
-#include "tui/terminfo.h"
-
+// What terminfo says about a terminal type. By itself, because <term.h> makes macros of ordinary
+// words ("columns", "lines").
 #include <sys/mman.h>
 
 #include <cstdlib>
 
+#include "rescue/common/base/unique_fd.h"
+#include "tui/terminal.h"
+
 #define NCURSES_NOMACROS 1
 #include <curses.h>
 #include <term.h>
-
-#include "rescue/common/base/unique_fd.h"
 
 namespace rescue::tui {
 namespace {

@@ -81,6 +81,7 @@ struct View {
   bool can_be_copied = true;  // a long command then has to be shown without borders
 
   int items() const { return static_cast<int>(fields.size() + choices.size()); }
+  bool has_boxes() const { return !choices.empty() && choices.front().marked; }
   // What has the focus; nothing when it is of the other kind.
   const Field* focused_field() const {
     const bool is_field = focus >= 0 && focus < static_cast<int>(fields.size());

@@ -9,7 +9,6 @@
 #include "tui/client_session.h"
 #include "tui/messages.h"
 #include "tui/screens.h"
-#include "tui/wizard_consoles.h"
 #include "tui/wizard_process.h"
 
 namespace rescue::tui {

@@ -1,10 +1,15 @@
-// What the wizard does as a process, apart from its consoles.
+// The wizard as a process: what it takes from the machine at its start, and prints at its end.
 #pragma once
 
 #include "rescue/common/base/unique_fd.h"
-#include "tui/model.h"
+#include "tui/console.h"
+#include "tui/wizard.h"
 
 namespace rescue::tui {
+
+// Returns the consoles to use, at least one, with what each is assumed to be capable of. It also
+// selects the process's locale, which ncurses encodes by.
+std::vector<ConsoleOptions> ConsolesFor(const WizardOptions& options);
 
 // Blocks the signals that the wizard handles, and returns a signalfd for them.
 UniqueFd WatchWizardSignals();
