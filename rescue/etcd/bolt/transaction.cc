@@ -39,7 +39,7 @@ std::uint64_t SequenceOf(const Item& item) {
   return header ? header->sequence.Get() : 0;
 }
 
-// First half of a transaction: loads the pages on the paths that change, and changes them in memory.
+// First half of a transaction: loads the pages on the affected paths, and changes them in memory.
 class TreeChanger {
  public:
   TreeChanger(const ReadableFile& file, const Meta& meta) : file_(file), meta_(meta) {}
@@ -210,7 +210,7 @@ class TreeChanger {
     }
     ASSIGN_OR_RETURN(const bool differs, Change(*item.tree, edit.keys));
     if (was_changed) return differs || edit.clear;
-    // A bucket that is emptied and filled again with the same is no change, as far as it lies inline.
+    // A bucket that is emptied and filled again with the same is no change, if it lies inline.
     const Tree& tree = *item.tree;
     const bool same = edit.clear
                           ? FitsInline(*tree.root, meta_.page_size) &&

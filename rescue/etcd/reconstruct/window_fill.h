@@ -37,7 +37,7 @@ class WindowFill {
   Status Fill(bool is_newest);
   // Goes on after the last anchor, and sets the end of the result.
   void Finish();
-  // Supplies the last writes of keys whose exact revision or sub revision is unknown (older_wal.cc).
+  // Supplies the last writes of keys whose revision or sub revision is unknown (older_wal.cc).
   void SupplyMissingWrites();
   // The sender of a guarded write has seen the revision that it names.
   void NoteLostRevisions();
