@@ -2,8 +2,10 @@
 
 #include <cctype>
 #include <ranges>
+#include <sstream>
 
 #include "rescue/common/base/file.h"
+#include "rescue/common/base/text_encoding.h"
 
 namespace rescue::node {
 namespace {
@@ -62,6 +64,14 @@ std::optional<std::string_view> FlagIn(std::string_view word) {
   return word;
 }
 
+// Text without what a shell takes away around a value.
+std::string_view Unquoted(std::string_view text) {
+  text = Trimmed(text);
+  const bool quoted = text.size() > 1 && (text.front() == '"' || text.front() == '\'') &&
+                      text.back() == text.front();
+  return quoted ? text.substr(1, text.size() - 2) : text;
+}
+
 }  // namespace
 
 Variables ParseFlags(const std::vector<std::string>& arguments) {
@@ -114,6 +124,22 @@ std::string ExpandVariables(std::string_view text, const Variables& variables) {
     i = close;
   }
   return expanded;
+}
+
+Variables ReadVariableLines(std::string_view text) {
+  Variables variables;
+  std::istringstream lines{std::string(text)};
+  for (std::string line; std::getline(lines, line);) {
+    for (std::string more; line.ends_with('\\') && std::getline(lines, more);) {
+      line.replace(line.size() - 1, 1, more);
+    }
+    const std::size_t equals = std::min(line.find('='), line.size());
+    std::string_view name = Unquoted(std::string_view(line).substr(0, equals));
+    if (name.starts_with('#') || name.starts_with(';') || equals == line.size()) continue;
+    name.remove_prefix(name.rfind(' ') + 1);  // "export "
+    variables[std::string(name)] = Unquoted(std::string_view(line).substr(equals + 1));
+  }
+  return variables;
 }
 
 std::vector<std::string> SplitAt(std::string_view text, char separator) {
@@ -315,6 +341,19 @@ std::size_t FindRunner(const std::vector<std::string>& command) {
       command, [&](const std::string& word) { return compat::Contains(kRunners, LastName(word)); });
   const auto run = std::find(runner, command.end(), "run");
   return static_cast<std::size_t>(run - command.begin());
+}
+
+std::vector<std::string> ContainerOptions(const std::vector<std::string>& command,
+                                          std::string_view letter, std::string_view name) {
+  std::vector<std::string> values;
+  for (std::size_t i = FindRunner(command); i < command.size(); ++i) {
+    const std::string& word = command[i];
+    const std::string start = fmt::format("{}=", name);
+    if (word.starts_with(start)) values.push_back(word.substr(start.size()));
+    const bool is_it = word == name || (word == letter && !word.empty());
+    if (is_it && i + 1 < command.size()) values.push_back(command[++i]);
+  }
+  return values;
 }
 
 Start WithoutShell(const std::vector<std::string>& command, const Variables& variables) {

@@ -20,6 +20,9 @@ bool IsTrue(std::string_view value);
 // (k8s.io/kubernetes third_party/forked/golang/expansion).
 std::string ExpandVariables(std::string_view text, const Variables& variables);
 
+// Lines NAME=VALUE, as systemd's EnvironmentFile= and shells read them.
+Variables ReadVariableLines(std::string_view text);
+
 // "a,b" -> {"a", "b"}, without empty parts.
 std::vector<std::string> SplitList(std::string_view text);
 // Unlike SplitList, this keeps empty parts.
@@ -32,6 +35,10 @@ std::vector<std::vector<std::string>> SplitCommands(std::string_view text,
 
 // Where a command starts a container (docker, podman, nerdctl, ctr): its word "run", or its end.
 std::size_t FindRunner(const std::vector<std::string>& command);
+
+// The values of an option of `docker run`, podman, nerdctl or ctr in a command ("-v", "--volume").
+std::vector<std::string> ContainerOptions(const std::vector<std::string>& command,
+                                          std::string_view letter, std::string_view name);
 
 // A command, and the variables that it sees.
 struct Start {

@@ -115,13 +115,6 @@ std::string UsualDirectory(const Manifest& etcd);
 // What distributions make of a node's IP address.
 std::string UsualPeerUrl(const std::string& address);
 
-// The values of an option of `docker run`, podman, nerdctl or ctr in a command ("-v", "--volume").
-std::vector<std::string> ContainerOptions(const std::vector<std::string>& command,
-                                          std::string_view letter, std::string_view name);
-
-// Lines NAME=VALUE, as systemd's EnvironmentFile= and shells read them.
-Variables ReadVariableLines(std::string_view text);
-
 // Returns the longest mount that covers a path inside the container, or null.
 const Mount* FindMount(const Manifest& manifest, std::string_view container_path);
 // A path inside the container as a path on the node, by the longest mount that covers it; nothing

@@ -2,7 +2,7 @@
 
 #include <ranges>
 
-#include "rescue/advice/node/manifest.h"
+#include "rescue/advice/node/flags.h"
 #include "rescue/common/base/mount_table.h"
 #include "rescue/common/base/text_encoding.h"
 
