@@ -10,11 +10,6 @@
 namespace rescue::node {
 namespace {
 
-struct ContainerName {
-  std::string runtime;  // the client that reaches it, such as "docker"
-  std::string name;
-};
-
 // Later files override earlier ones (containers-storage.conf(5)).
 std::string FindPodmanRoot(const NodeFiles& files) {
   std::vector<std::string> paths = {"/usr/share/containers/storage.conf",
@@ -44,15 +39,14 @@ class Containers {
       const std::string path = fmt::format("{}/containers/{}/config.v2.json", root.path, id);
       ReadJson(path, [&](const Json& docker) {
         if (!all && !docker.value(Json::json_pointer("/State/Running"), false)) return;
-        Said* const said = Take({root.client, LastName(docker.at("Name").get<std::string>())}, path,
+        Said* const said = Take(root.client, LastName(docker.at("Name").get<std::string>()), path,
                                 AsPodman(docker, root.path, id));
         if (said == nullptr) return;
         const Json settings =
             ParseJson(files_.Text(ParentPath(path) + "/hostconfig.json").value_or(""))
                 .value_or(Json());
         said->supervision = ReadRestartPolicy(settings);
-        if (settings.contains("AutoRemove") && settings.at("AutoRemove") == true)
-          NoteRemoval(*said);
+        if (ValueAt(settings, "/AutoRemove") == true) NoteRemoval(*said);
         said->user = UserOnDisk(root, said->user);
         AddFaults(root.faults, *said);
       });
@@ -71,7 +65,7 @@ class Containers {
           const std::string path = fmt::format("{}/{}/userdata/config.json", folder,
                                                container.at("id").get<std::string>());
           ReadJson(path, [&](const Json& podman) {
-            Said* const said = Take({"podman", name}, path, podman);
+            Said* const said = Take("podman", name, path, podman);
             if (said != nullptr &&
                 TextAt(podman, "/annotations/io.podman.annotations.autoremove") == "TRUE") {
               NoteRemoval(*said);
@@ -246,9 +240,10 @@ class Containers {
     return ParseContainerUser(fmt::format("{}:{}", user.value("uid", 0U), user.value("gid", 0U)));
   }
 
-  // Returns the new entry, or null if the container is not a wanted etcd.
-  Said* Take(const ContainerName& identity, const std::string& path, const Json& container) {
-    const std::string& name = identity.name;
+  // Returns the new entry, or null if the container is not a wanted etcd. `runtime` is the client
+  // that reaches it, such as "docker".
+  Said* Take(const std::string& runtime, const std::string& name, const std::string& path,
+             const Json& container) {
     if (IsKubelets(name) || (!named_.empty() && name != named_)) return nullptr;
     const Json& process = container.at("process");
     auto command = process.at("args").get<std::vector<std::string>>();
@@ -269,7 +264,7 @@ class Containers {
     said.path = files_.Find(path).value_or("");
     said.user = UserOf(container);
     said.host = NodeOfKind(KindOf("container"));
-    said.host.runtime = {identity.runtime, files_.Shown(said.path)};
+    said.host.runtime = {runtime, files_.Shown(said.path)};
     said.host.container = {name, files_.Shown(said.path)};
     Manifest& etcd = said.manifest.emplace(
         ManifestOf(command, variables, fmt::format("container {}", Printable(name))));

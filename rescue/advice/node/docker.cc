@@ -3,6 +3,7 @@
 #include "rescue/advice/node/accounts.h"
 #include "rescue/advice/node/program_settings.h"
 #include "rescue/advice/node/settings_files.h"
+#include "rescue/common/base/fields.h"
 #include "rescue/common/base/json.h"
 #include "rescue/common/base/text_encoding.h"
 
@@ -67,7 +68,7 @@ void AddRootlessRoot(const NodeFiles& files, const Account& account,
   const auto unit = ReadVariableLines(
       files.Text(account.home + "/.config/systemd/user/docker.service").value_or(""));
   if (unit.empty() && !files.Find(usual) && !files.Find(settings_file)) return;
-  const auto commands = SplitCommands(unit.contains("ExecStart") ? unit.at("ExecStart") : "", {});
+  const auto commands = SplitCommands(ValueIn(unit, "ExecStart"), {});
   roots.push_back(ConfigureRoot(
       files, commands.empty() ? std::vector<std::string>() : commands.front(), settings_file,
       {.path = usual,

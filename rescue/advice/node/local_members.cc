@@ -51,8 +51,7 @@ bool BelongsTo(const LocalMember& member, const LocalCluster& cluster) {
 // Returns null if the file cannot be read or parsed.
 nlohmann::json ReadDocument(const FileView& view, const std::string& path) {
   const auto text = ReadWhole(view, path, 16 * kMiB);
-  auto document = ParseJson(text ? AsText(*text) : std::string_view());
-  return document ? *std::move(document) : nlohmann::json();
+  return ParseJson(text ? AsText(*text) : std::string_view()).value_or(nlohmann::json());
 }
 
 // What Docker's file says about a container beside its etcd.
@@ -62,17 +61,18 @@ struct ContainerFacts {
   std::string compose_up;  // as in LocalMember
 };
 
-std::string ComposeUp(const Variables& labels) {
-  const auto label = [&](std::string_view name) {
-    const auto found = labels.find(fmt::format("com.docker.compose.{}", name));
-    return found == labels.end() ? std::string() : found->second;
-  };
+std::string ComposeLabel(const nlohmann::json& container, const std::string& name) {
+  return TextAt(container, "/Config/Labels/com.docker.compose." + name);
+}
+
+std::string ComposeUp(const nlohmann::json& container) {
+  const auto label = [&](const std::string& name) { return ComposeLabel(container, name); };
   const std::string files = label("project.config_files");
   if (label("project").empty() || !files.starts_with('/')) return {};
   std::string command = "docker compose -p " + ShellWord(label("project"));
   const auto add_each = [&](std::string_view option, const std::string& paths) {
-    for (const auto path : std::views::split(paths, ',')) {
-      command += fmt::format(" {} {}", option, ShellWord(std::string(path.begin(), path.end())));
+    for (const std::string& path : SplitAt(paths, ',')) {
+      command += fmt::format(" {} {}", option, ShellWord(path));
     }
   };
   add_each("-f", files);
@@ -85,24 +85,14 @@ std::string ComposeUp(const Variables& labels) {
 }
 
 ContainerFacts ReadDockerFacts(const FileView& view, const std::string& path) {
-  using Pointer = nlohmann::json::json_pointer;
   ContainerFacts facts;
   if (LastName(path) != "config.v2.json") return facts;
   const nlohmann::json document = ReadDocument(view, path);
-  const auto object_at = [&](const char* name) {
-    const Pointer pointer(name);
-    const bool is_object = document.contains(pointer) && document.at(pointer).is_object();
-    return is_object ? document.at(pointer) : nlohmann::json::object();
-  };
-  const nlohmann::json networks = object_at("/NetworkSettings/Networks");
-  for (const auto& network : networks.items()) facts.networks.push_back(network.key());
-  const nlohmann::json stored_labels = object_at("/Config/Labels");
-  Variables labels;
-  for (const auto& label : stored_labels.items()) {
-    if (label.value().is_string()) labels[label.key()] = label.value().get<std::string>();
+  if (const auto& networks = ValueAt(document, "/NetworkSettings/Networks"); networks.is_object()) {
+    for (const auto& network : networks.items()) facts.networks.push_back(network.key());
   }
-  facts.service = labels["com.docker.compose.service"];
-  facts.compose_up = ComposeUp(labels);
+  facts.service = ComposeLabel(document, "service");
+  facts.compose_up = ComposeUp(document);
   return facts;
 }
 
@@ -113,13 +103,9 @@ std::vector<std::string> GuessPodmanNetworks(const FileView& view, const std::st
   const std::string own = ParentPath(ParentPath(path));
   const nlohmann::json containers = ReadDocument(view, ParentPath(own) + "/containers.json");
   if (host.empty() || !containers.is_array()) return {};
-  const nlohmann::json::json_pointer first_name("/names/0");
   for (const nlohmann::json& container : containers) {
-    if (!container.contains("id") || container.at("id") != LastName(own) ||
-        !container.contains(first_name) || !container.at(first_name).is_string()) {
-      continue;
-    }
-    const auto name = container.at(first_name).get<std::string>();
+    if (ValueAt(container, "/id") != LastName(own)) continue;
+    const std::string name = TextAt(container, "/names/0");
     const std::size_t service = name.rfind(host);
     if (service != std::string::npos) return {"podman:" + name.substr(0, service)};
   }

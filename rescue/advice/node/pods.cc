@@ -34,7 +34,6 @@ std::vector<std::string> DirectoriesIn(const FileView& view, const std::string& 
   for (const DirectoryEntry& entry : EntriesOf(view, path)) {
     if (entry.type == FileType::kDirectory) names.push_back(entry.name);
   }
-  std::ranges::sort(names);
   return names;
 }
 

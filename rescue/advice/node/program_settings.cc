@@ -3,6 +3,7 @@
 #include <cctype>
 
 #include "rescue/advice/node/settings_files.h"
+#include "rescue/common/base/fields.h"
 #include "rescue/common/base/text_encoding.h"
 
 namespace rescue::node {
@@ -37,13 +38,13 @@ ProgramSettings::ProgramSettings(const NodeFiles& files, const Node& host)
 
 std::string ProgramSettings::Find(std::string_view flag, std::string_view letter,
                                   std::string_view variable) const {
-  if (flag.empty()) return Variable(std::string(variable));
+  if (flag.empty()) return ValueIn(unit_.environment, std::string(variable));
   std::string found = ValueOf(unit_.command, flag, letter);
   if (!found.empty()) return found;
   for (const std::string& path : Files()) {
     if (const std::string value = SettingIn(files_, path, flag); !value.empty()) found = value;
   }
-  return found.empty() ? Variable(std::string(variable)) : found;
+  return found.empty() ? ValueIn(unit_.environment, std::string(variable)) : found;
 }
 
 std::string ProgramSettings::PlaceOf(std::string_view flag) const {
@@ -73,7 +74,7 @@ void ProgramSettings::ReportFaults(Said& said) const {
 
 std::string ProgramSettings::Config() const {
   const std::string named = ValueOf(unit_.command, "--config", "-c");
-  return named.empty() ? Variable(VariableFor("--config-file")) : named;
+  return named.empty() ? ValueIn(unit_.environment, VariableFor("--config-file")) : named;
 }
 
 std::vector<std::string> ProgramSettings::OptionsForReset() const {
@@ -95,10 +96,6 @@ std::vector<std::string> ProgramSettings::OptionsForReset() const {
     option = next;
   }
   return options;
-}
-
-std::string ProgramSettings::Variable(const std::string& name) const {
-  return unit_.environment.contains(name) ? unit_.environment.at(name) : "";
 }
 
 std::string ProgramSettings::VariableFor(std::string_view flag) const {

@@ -38,7 +38,6 @@ class ProgramSettings {
   std::vector<std::string> OptionsForReset() const;
 
  private:
-  std::string Variable(const std::string& name) const;
   // Returns the program's variable for an option: K3S_DATA_DIR for "--data-dir".
   std::string VariableFor(std::string_view flag) const;
   std::vector<std::string> Files() const;

@@ -5,6 +5,7 @@
 #include "rescue/advice/node/manifest.h"
 #include "rescue/advice/node/settings_files.h"
 #include "rescue/advice/node/unit_syntax.h"
+#include "rescue/common/base/fields.h"
 #include "rescue/common/base/text_encoding.h"
 
 namespace rescue::node {
@@ -287,10 +288,7 @@ std::optional<Unit> ReadUnit(const NodeFiles& files, std::string_view service) {
 }
 
 std::string FileOfSetting(const Unit& unit, const std::string& name) {
-  const auto file_of = [&](const std::string& key) {
-    return unit.places.contains(key) ? unit.places.at(key) : "";
-  };
-  if (!name.starts_with("--")) return file_of(name);
+  if (!name.starts_with("--")) return ValueIn(unit.places, name);
   const auto words = WordsOf(unit.start);
   for (auto word = words.begin(); word != words.end(); ++word) {
     if (!HasFlag(*word, name)) continue;
@@ -299,11 +297,11 @@ std::string FileOfSetting(const Unit& unit, const std::string& name) {
       if (value.contains("${" + variable + "}") || value.contains("$" + variable)) return file;
     }
     // OpenRC's command has been put together from variables.
-    if (unit.places.contains("ExecStart")) return file_of("ExecStart");
+    if (unit.places.contains("ExecStart")) return ValueIn(unit.places, "ExecStart");
   }
   for (const auto& [variable, value] : unit.environment) {
     const auto is_flag = [&](const std::string& word) { return HasFlag(word, name); };
-    if (std::ranges::any_of(WordsOf(value), is_flag)) return file_of(variable);
+    if (std::ranges::any_of(WordsOf(value), is_flag)) return ValueIn(unit.places, variable);
   }
   return {};
 }
