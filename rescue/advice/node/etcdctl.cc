@@ -84,7 +84,8 @@ Etcdctl EtcdctlOfKind(const Node& node, std::string_view address) {
 void FollowInstalledPrograms(const Node& node, const InstalledPrograms& installed,
                              Etcdctl& etcdctl) {
   const KindProcedures& row = node.kind->procedures;
-  etcdctl.install = HowToGetCrictl(node);
+  const bool needs_crictl = node.kubelet || row.etcdctl.needs_crictl;
+  if (needs_crictl && !HasCrictl(node)) etcdctl.install = kInstallCrictl;
   if (!node.clients) return;
   if (!etcdctl.install.empty()) {
     // The host's etcdctl reaches a static pod, which has the node's network.
@@ -148,11 +149,6 @@ std::string Format(const Etcdctl& etcdctl, bool reads_input) {
 
 bool IsEtcdctlPortable(const Node& node) {
   return !node.kubelet && node.kind->procedures.no_etcdctl.empty();
-}
-
-std::string_view HowToGetCrictl(const Node& node) {
-  const bool is_needed = node.kubelet || node.kind->procedures.etcdctl.needs_crictl;
-  return is_needed && !HasCrictl(node) ? kInstallCrictl : "";
 }
 
 }  // namespace rescue::node

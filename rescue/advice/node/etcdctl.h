@@ -32,7 +32,4 @@ std::string Format(const Etcdctl& etcdctl, bool reads_input = false);
 // installation.
 bool IsEtcdctlPortable(const Node& node);
 
-// Returns how to get crictl if the node's commands need it and it is missing, or an empty string.
-std::string_view HowToGetCrictl(const Node& node);
-
 }  // namespace rescue::node

@@ -31,12 +31,10 @@ std::vector<NodeKind> MakeKinds() {
              .signs = {"/run/state/constellation", "/run/state/kubernetes"},
              // A volume with etc/ is the root file system of some other node.
              .others_signs = {"/run/state/etc"},
-             // /root is on the read-only root file system.
-             .supervisor = Supervisor::kKubelet,
              .has_fixed_names = true,
              .places = kStateDisk,
              .checks_disk = true},
-            {.stopped_manifests = "/etc/kubernetes",
+            {.stopped_manifests = "/etc/kubernetes",  // /root is on the read-only root file system.
              .unlock =
                  {Sentence("it waits for its disk key"),
                   Explained(
@@ -507,10 +505,7 @@ std::vector<NodeKind> MakeKinds() {
             .resume = kResumeKubermatic,
             .lookups = {{"cluster", "kubectl get clusters"}}}}),
       With(SetFamily(),
-           {{.name = "k3k",
-             .data_directory = "/server/db/etcd",
-             .supervisor = Supervisor::kStatefulSet,
-             .tombstone = "tombstone"},
+           {{.name = "k3k", .data_directory = "/server/db/etcd", .tombstone = "tombstone"},
             {.others = {Explained("in the volumes of the lost members, move everything into a new "
                                   "directory `old`, and create the directory "
                                   "server/db/etcd in the volume of pod 0; without that directory, "

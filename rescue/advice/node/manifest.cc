@@ -177,9 +177,8 @@ std::string LineFault::Text(std::string_view file) const {
                    : fmt::format("line {} of {}: {}", line, Printable(file), reason);
 }
 
-Result<Manifest> ParseManifest(std::string_view text, std::string_view path, ManifestForm form,
-                               const Variables& variables) {
-  auto manifest = ParseSettings(text, path, form, variables);
+Result<Manifest> ParseManifest(std::string_view text, std::string_view path, ManifestForm form) {
+  auto manifest = ParseSettings(text, path, form);
   if (!manifest) return ManifestError(path, manifest.error());
   return *std::move(manifest);
 }
@@ -207,12 +206,12 @@ ParsedManifest ParseSettings(std::string_view bytes, std::string_view path, Mani
 }
 
 Result<Manifest> ReadManifest(const FileView& volume, std::string_view path, ManifestForm form,
-                              std::string_view shown, const Variables& variables) {
+                              std::string_view shown) {
   const auto bytes = ReadWhole(volume, path, kMaxManifestBytes);
   if (!bytes && bytes.error().code == "too-large")
     return ManifestError(shown, {0, "it is larger than 1 MiB"});
   if (!bytes) return Fail(bytes.error());
-  return ParseManifest(AsText(*bytes), shown, form, variables);
+  return ParseManifest(AsText(*bytes), shown, form);
 }
 
 const Mount* FindMount(const Manifest& manifest, std::string_view container_path) {

@@ -92,14 +92,14 @@ inline constexpr std::string_view kFileIsEmpty = "it is empty";
 // Errors: "not-found" when there is none; "manifest-damaged" (kDataDamaged) for anything that is
 // not a pod with an etcd container, is larger than kMaxManifestBytes, also once its aliases stand
 // for what they mean, or nests deeper than a manifest can; the message names the line.
-// `shown` is the path as messages have it. `variables` are those of NodeKind::variables.
+// `shown` is the path as messages have it.
 Result<Manifest> ReadManifest(const FileView& volume, std::string_view path, ManifestForm form,
-                              std::string_view shown, const Variables& variables = {});
+                              std::string_view shown);
 // The same from text; `path` is used in messages only.
 Result<Manifest> ParseManifest(std::string_view text, std::string_view path,
-                               ManifestForm form = ManifestForm::kPod,
-                               const Variables& variables = {});
-// The same, for a caller that needs the line and the reason as values.
+                               ManifestForm form = ManifestForm::kPod);
+// The same, for a caller that needs the line and the reason as values. `variables` are those of
+// NodeKind::variables.
 std::expected<Manifest, LineFault> ParseSettings(std::string_view text, std::string_view path,
                                                  ManifestForm form,
                                                  const Variables& variables = {});

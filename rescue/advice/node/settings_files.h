@@ -22,7 +22,7 @@ std::optional<std::string> ReadSettingsText(const NodeFiles& files, std::string_
                                             std::vector<ConfigurationFault>& faults);
 
 struct SettingsOptions {
-  Variables variables = {};  // as for ReadManifest
+  Variables variables = {};  // as for ParseSettings
   bool may_be_empty = false;
 };
 // Returns nullopt if the file is missing or cannot be parsed. Adds its faults to `said`.
