@@ -34,14 +34,6 @@ std::vector<std::string> UsualDirectories(const NodeFiles& files, const NodeKind
   return paths;
 }
 
-bool IsNamedInUse(const DataDirectory& entry) {
-  return entry.role == Role::kInUse && entry.evidence == Evidence::kConfiguration;
-}
-
-bool IsDefaultInUse(const DataDirectory& entry) {
-  return entry.role == Role::kInUse && entry.evidence == Evidence::kUsualPlace;
-}
-
 // A pod may only have etcd in its name, and run a manager or a backup. It has no data in the default
 // directory without a volume for it. A mount of the node's whole root says nothing about that.
 bool LacksVolumeForDefault(const Said& found) {
@@ -347,11 +339,11 @@ Layout DescribeDirectory(const Configured& configured, const FileView& view,
 
 void TakeUnread(const Configured& configured, Layout& layout) {
   if (layout.faults.empty()) layout.faults = configured.faults;
+  if (!layout.manifest.empty()) return;
   for (const DataDirectory& entry : configured.entries) {
     const Layout& other = entry.layout;
     const bool is_unread = !other.faults.empty() || (!other.etcd && !other.unread.empty());
     const bool is_guess = other.is_guessed && !other.host.container.is_known();
-    if (!layout.manifest.empty()) continue;
     if (!is_guess && (entry.evidence != Evidence::kUsualPlace || !is_unread)) continue;
     layout.host = other.host;
     layout.manifest = other.manifest;

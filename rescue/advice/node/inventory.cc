@@ -151,8 +151,7 @@ Inventory TakeInventory(const FileView& root, const LiveClues& clues) {
   }
   // A running etcd shows which directory is in use, and a default does not.
   for (DataDirectory& entry : inventory.entries) {
-    const bool is_default = entry.role == Role::kInUse && entry.evidence == Evidence::kUsualPlace;
-    if (is_default && !clues.running.empty()) entry.role = Role::kUnknown;
+    if (IsDefaultInUse(entry) && !clues.running.empty()) entry.role = Role::kUnknown;
   }
   for (const PodData& pod : FindPodData(root)) {
     AddPath(pod.has_data ? Role::kInUse : Role::kAwaited, Evidence::kPod, pod.directory, inventory);

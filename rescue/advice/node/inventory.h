@@ -44,6 +44,14 @@ struct DataDirectory {
   }
 };
 
+inline bool IsNamedInUse(const DataDirectory& entry) {
+  return entry.role == Role::kInUse && entry.evidence == Evidence::kConfiguration;
+}
+
+inline bool IsDefaultInUse(const DataDirectory& entry) {
+  return entry.role == Role::kInUse && entry.evidence == Evidence::kUsualPlace;
+}
+
 // The paths that its functions return are absolute.
 struct Inventory {
   std::vector<DataDirectory> entries;  // one for each path

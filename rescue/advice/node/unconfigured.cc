@@ -101,8 +101,8 @@ std::vector<DataDirectory> FindDataAround(const FileView& view, const std::strin
 bool MayBeUsedInstead(std::string_view path, const DataDirectory& entry) {
   const Layout& usual = entry.layout;
   // A distribution uses only its own directory.
-  return entry.role == Role::kInUse && entry.evidence == Evidence::kUsualPlace && !usual.etcd &&
-         usual.host.kind->home.usual.empty() && !usual.host.kind->data_directory.contains('*') &&
+  return IsDefaultInUse(entry) && !usual.etcd && usual.host.kind->home.usual.empty() &&
+         !usual.host.kind->data_directory.contains('*') &&
          JudgeUnconfigured(path, usual.data_directory).evidence == Evidence::kNamedAfter;
 }
 

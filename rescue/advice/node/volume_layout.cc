@@ -72,8 +72,7 @@ std::optional<Layout> DescribeEmptied(const FileView& volume, std::string_view n
   const Configured configured = ReadConfigured(volume, std::nullopt);
   Layout layout = DescribeDirectory(configured, volume, named);
   const auto is_used = [](const DataDirectory& entry) {
-    return (entry.role == Role::kInUse && entry.evidence == Evidence::kConfiguration) ||
-           (entry.role == Role::kAwaited && entry.layout.etcd);
+    return IsNamedInUse(entry) || (entry.role == Role::kAwaited && entry.layout.etcd);
   };
   const DataDirectory* const own = FindEntry(configured.entries, named);
   const auto used = std::ranges::find_if(configured.entries, is_used);
@@ -105,8 +104,7 @@ Result<Layout> FindLayout(const FileView& volume, std::string_view named) {
   const Inventory inventory = TakeVolumeInventory(volume);
   std::vector<Layout> found = FindCandidates(inventory, volume);
   if (found.empty()) return NothingInUse(inventory);
-  const bool is_named = inventory.entries.front().role == Role::kInUse &&
-                        inventory.entries.front().evidence == Evidence::kConfiguration;
+  const bool is_named = IsNamedInUse(inventory.entries.front());
   if (found.size() > 1 && !is_named) return Ambiguous("data directory", found);
   Layout& first = found.front();
   for (std::size_t i = 1; i < found.size(); ++i) first.others.push_back(found[i].data_directory);
