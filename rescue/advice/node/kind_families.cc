@@ -26,13 +26,7 @@ constexpr const char* kPauseCluster =
 constexpr const char* kResumeCluster =
     "kubectl -n {namespace} patch clusters.cluster.x-k8s.io {cluster} --type=merge -p "
     R"('{"spec":{"paused":false}}')";
-
-std::vector<Lookup> ClusterLookups() {
-  constexpr const char* kListClusters = "kubectl get clusters.cluster.x-k8s.io -A";
-  return {{"namespace", kListClusters},
-          {"cluster", kListClusters},
-          {"machine", "kubectl -n {namespace} get machines -o wide"}};
-}
+constexpr const char* kListClusters = "kubectl get clusters.cluster.x-k8s.io -A";
 
 // Only their own restore makes K3s and RKE2 replace server/tls and server/cred with what is stored in
 // etcd (pkg/cluster/bootstrap.go). It gets a snapshot of our result, which has the revision bump.
@@ -165,11 +159,14 @@ NodeKind ClusterApiFamily() {
            .hold_back = kPauseCluster,
            .resume = kResumeCluster,
            .has_cluster_object = true,
-           .lookups = ClusterLookups()}};
+           .lookups = {{"namespace", kListClusters},
+                       {"cluster", kListClusters},
+                       {"machine", "kubectl -n {namespace} get machines -o wide"}}}};
 }
 
+// Rancher manages its machines through Cluster API's objects.
 NodeKind RancherFamily() {
-  return {
+  const NodeKind rancher = {
       {},
       {.others = {At("in the Rancher management cluster", Command(kResumeCluster)),
                   DeleteMachine(
@@ -179,11 +176,8 @@ NodeKind RancherFamily() {
                    .replace = {DeleteMachine(
                        "in Rancher",
                        Sentence("delete the machine of {node}; Rancher creates a new one"))}},
-       .undone_by = "Rancher may also replace this machine while the cluster is unhealthy",
-       .hold_back = kPauseCluster,
-       .resume = kResumeCluster,
-       .has_cluster_object = true,
-       .lookups = ClusterLookups()}};
+       .undone_by = "Rancher may also replace this machine while the cluster is unhealthy"}};
+  return With(ClusterApiFamily(), rancher);
 }
 
 NodeKind K3sFamily() {
