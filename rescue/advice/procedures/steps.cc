@@ -10,6 +10,15 @@ namespace {
 
 using raftlog::Member;
 
+// Returns what a member may be called when it is added again: nothing that a program takes for an
+// option. It is empty for a member that has never started.
+std::string NewNameOf(const Member& member) {
+  if (member.name.empty()) return {};
+  std::string name = member.name;
+  name.erase(0, name.find_first_not_of('-'));
+  return name.empty() ? Hex16(member.id) : name;
+}
+
 // Returns `sentence`, followed by this node's way to start etcd.
 Steps StartCommand(std::string sentence, const node::Node& host, std::string_view member_name) {
   auto [note, command] = node::HowToStart(host, member_name);
@@ -88,13 +97,6 @@ std::string NodeOf(const std::string& member) {
       dash != std::string::npos && member.size() - dash == 9 &&
       member.find_first_not_of("0123456789abcdef", dash + 1) == std::string::npos;
   return is_random ? member.substr(0, dash) : member;
-}
-
-std::string NewNameOf(const Member& member) {
-  if (member.name.empty()) return {};
-  std::string name = member.name;
-  name.erase(0, name.find_first_not_of('-'));
-  return name.empty() ? Hex16(member.id) : name;
 }
 
 std::string HostOf(const Member& member) {

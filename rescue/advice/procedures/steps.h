@@ -7,11 +7,8 @@
 
 namespace rescue::procedures {
 
-// How a member is called, and what it may be called when it is added again: nothing that a program
-// takes for an option. The latter is empty for a member that has never started.
 using causes::NameOf;
 using causes::NamesOf;
-std::string NewNameOf(const raftlog::Member& member);
 std::string UrlsOf(const raftlog::Member& member);
 // Returns the host at which the others reach it.
 std::string HostOf(const raftlog::Member& member);

@@ -15,9 +15,7 @@ std::optional<std::string> SizesAndTimes(const FileView& data) {
       std::chrono::nanoseconds(std::chrono::system_clock::now().time_since_epoch()).count();
   std::string state;
   for (const std::string_view directory : {etcd::kSnapDirectory, etcd::kLogDirectory}) {
-    const auto entries = data.List(directory);
-    if (!entries) continue;
-    for (const auto& entry : *entries) {
+    for (const DirectoryEntry& entry : node::EntriesOf(data, directory)) {
       const auto file = data.Stat(JoinPath(directory, entry.name));
       if (!file || (file->modified > now - kTick && file->modified < now + kTick)) return {};
       state += fmt::format("{} {} {}\n", entry.name, file->size, file->modified);

@@ -89,8 +89,6 @@ bool HoldsOldData(const KeptData& kept) {
   return log ? !log->entries.empty() : log.error().code != "log-missing";
 }
 
-Step FileCommand(std::string command) { return {.command = std::move(command)}; }
-
 }  // namespace
 
 Result<std::vector<std::string>> FindUnfinishedRejoins(const FileView& data) {
@@ -179,9 +177,9 @@ Steps RemoveGuardSteps(const Target& target) {
   std::error_code error;
   if (!std::filesystem::is_empty(old_wal, error) && !error) {
     steps.push_back(
-        FileCommand(fmt::format("mv {}/* {}", ShellWord(old_wal), ShellWord(wal + "/"))));
+        {.command = fmt::format("mv {}/* {}", ShellWord(old_wal), ShellWord(wal + "/"))});
   }
-  steps.push_back(FileCommand("rm " + ShellWord(JoinPath(wal, LastName(kRejoinGuard)))));
+  steps.push_back({.command = "rm " + ShellWord(JoinPath(wal, LastName(kRejoinGuard)))});
   return steps;
 }
 

@@ -24,8 +24,7 @@ RescueRecords ReadRescueRecords(const Target& target) {
   RescueRecords records;
   const JournalPlace& journal = target.journal;
   if (!journal.files) return records;
-  const auto entries = journal.files->List(journal.directory);
-  for (const DirectoryEntry& entry : entries.value_or(std::vector<DirectoryEntry>())) {
+  for (const DirectoryEntry& entry : node::EntriesOf(*journal.files, journal.directory)) {
     if (!entry.name.ends_with(".report.json")) continue;
     const auto text =
         ReadWhole(*journal.files, JoinPath(journal.directory, entry.name), kMaxRecordBytes);

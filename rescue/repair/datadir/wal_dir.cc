@@ -149,8 +149,7 @@ Result<LogPlace> UnlessNearby(const RealFileSystem& directory, const FileView& f
                    usual.files ? HoldsLog(*usual.files, "") : HoldsLog(directory, kLogPath));
   if (has_log || !has_backend || edit::IsStartBlocked(directory)) return usual;
   for (const std::string& folder : {JoinPath(path, "member"), path, ParentPath(path)}) {
-    const auto entries = files.List(folder);
-    for (const DirectoryEntry& entry : entries.value_or(std::vector<DirectoryEntry>())) {
+    for (const DirectoryEntry& entry : node::EntriesOf(files, folder)) {
       const std::string near = JoinPath(folder, entry.name);
       // etcd leaves these behind when it fails to create its first WAL.
       if (entry.name == "wal.tmp" || entry.name.starts_with("wal.broken.")) continue;

@@ -25,7 +25,7 @@ constexpr std::chrono::hours kAbandonedAfter{24};
 // Returns the time since the database or the WAL was last written.
 std::optional<std::chrono::seconds> AgeOfData(const FileView& data) {
   std::vector<std::string> paths = {std::string(etcd::kBackendPath)};
-  for (const auto& entry : data.List(etcd::kLogDirectory).value_or(std::vector<DirectoryEntry>()))
+  for (const DirectoryEntry& entry : node::EntriesOf(data, etcd::kLogDirectory))
     paths.push_back(JoinPath(etcd::kLogDirectory, entry.name));
   std::optional<std::int64_t> newest;
   for (const std::string& path : paths) {
@@ -147,7 +147,10 @@ class CopyReader {
     if (!full) return etcd::UnreadableCopy(label, full.error().message);
     copy = etcd::DescribeCopy(data, *full, label);
     copy.keys = etcd::ReadKeys(data, *full);
-    if (!copy.damage.empty()) AssessCopy(target_, data, *full, copy);
+    if (copy.damage.empty()) return copy;
+    // This sets what the repair of the copy would lose.
+    const auto advice = PlanEveryStrategy(target_, data, *full);
+    if (advice) (void)AssessRepair(target_, *full, &*advice, {}, copy);
     return copy;
   }
 

@@ -73,10 +73,4 @@ causes::Repair AssessRepair(const datadir::Target& target, const etcd::Findings&
   return repair;
 }
 
-void AssessCopy(const datadir::Target& target, const FileView& data, const etcd::Findings& findings,
-                etcd::Copy& copy) {
-  const auto advice = PlanEveryStrategy(target, data, findings);
-  if (advice) (void)AssessRepair(target, findings, &*advice, {}, copy);
-}
-
 }  // namespace rescue::observe

@@ -17,8 +17,4 @@ causes::Repair AssessRepair(const datadir::Target& target, const etcd::Findings&
                             const etcd::Advice* advice, const causes::Alarms& alarms,
                             etcd::Copy& summary);
 
-// Sets what the repair of another copy on the target's node would lose. `data` shows that copy.
-void AssessCopy(const datadir::Target& target, const FileView& data, const etcd::Findings& findings,
-                etcd::Copy& copy);
-
 }  // namespace rescue::observe
