@@ -5,6 +5,7 @@
 #include "rescue/advice/node/layout.h"
 #include "rescue/common/base/base.h"
 #include "rescue/common/base/fact.h"
+#include "rescue/common/base/linked_files.h"
 #include "rescue/common/base/real_file_system.h"
 #include "rescue/common/edit/executor.h"
 #include "rescue/etcd/plan/plan.h"
@@ -85,6 +86,10 @@ struct Target {
   bool is_copy() const { return volume != nullptr || (node && node->layout.is_mounted); }
   node::Supervision supervision() const {
     return node::SupervisionOf(*places.host.kind, node ? &node->layout : nullptr);
+  }
+  // Returns the view that the paths of node::Layout are in.
+  std::unique_ptr<FileView> OpenNodeFiles() const {
+    return volume != nullptr ? VolumeFiles(*volume) : MachineFiles();
   }
   // What its etcd is started with; null when that is not known.
   const node::Manifest* manifest() const {

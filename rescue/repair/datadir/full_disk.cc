@@ -11,9 +11,6 @@
 namespace rescue::datadir {
 namespace {
 
-// Etcd makes the next segment of its log beforehand, with all its room.
-constexpr std::uint64_t kSegment = 64'000'000;
-
 // Nobody misses these. Images are none of them: a node may not get them again.
 struct Spare {
   std::string_view path;
@@ -44,9 +41,9 @@ std::filesystem::path TopOf(const Target& target) {
 
 std::uint64_t SpaceToStart(const FileView& data, KeptFiles kept) {
   constexpr std::uint64_t kFirstWrites = 4 * kMiB;
-  std::uint64_t needed = kSegment + kFirstWrites;
+  std::uint64_t needed = kWalSegmentSize + kFirstWrites;
   if (const auto spare = data.Open(kSpareSegment); spare && kept.spare_segment) {
-    needed -= std::min(kSegment, (*spare)->allocated());
+    needed -= std::min(kWalSegmentSize, (*spare)->allocated());
   }
   const auto names = data.List(etcd::kLogDirectory);
   if (!names || !kept.last_segment) return needed;
@@ -79,11 +76,11 @@ Steps FreeDiskStep(const Target& target, const FileView& machine) {
   if (target.volume != nullptr) return {};
   const auto space = SpaceForEtcd(target);
   const std::uint64_t copy = SpaceForStartupCopy(target);
-  if (!space || space->free >= kSegment + copy) return {};
+  if (!space || space->free >= kWalSegmentSize + copy) return {};
   Steps steps = {{.sentence = fmt::format("free up space on etcd's disk, but delete no etcd files: "
                                           "only {} is free, and etcd exits if "
                                           "it cannot allocate {}",
-                                          FormatSize(space->free), FormatSize(kSegment))}};
+                                          FormatSize(space->free), FormatSize(kWalSegmentSize))}};
   if (copy > 0) {
     steps.front().sentence +=
         fmt::format(". At each start, {} needs up to {} more for a copy of the data",

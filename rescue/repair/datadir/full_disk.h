@@ -7,6 +7,8 @@
 
 namespace rescue::datadir {
 
+// etcd preallocates its next WAL segment in full.
+inline constexpr std::uint64_t kWalSegmentSize = 64'000'000;
 // etcd takes this file for the next WAL segment when it starts, and allocates what it lacks.
 inline constexpr std::string_view kSpareSegment = "member/wal/0.tmp";
 

@@ -72,7 +72,7 @@ std::vector<SetAside> ListCopies(const Target& target) {
     copies.push_back({Origin::kRejoin, JoinPath(kept.path, "member"), kept.wal_path});
   }
   const bool is_on_disk = target.volume != nullptr;
-  const auto view = is_on_disk ? VolumeFiles(*target.volume) : MachineFiles();
+  const auto view = target.OpenNodeFiles();
   const std::string own =
       is_on_disk ? target.node->layout.data_directory : RealPathOf(target).substr(1);
   for (const node::DataDirectory& entry : node::FindDataAround(*view, own)) {

@@ -2,20 +2,11 @@
 
 #include <ctime>
 
-#include "rescue/common/base/linked_files.h"
-
 namespace rescue::observe {
-namespace {
-
-std::unique_ptr<FileView> NodeFilesOf(const datadir::Target& target) {
-  return target.volume != nullptr ? VolumeFiles(*target.volume) : MachineFiles();
-}
-
-}  // namespace
 
 node::CertificateFaults FindCertificateFaults(const datadir::Target& target) {
   if (!target.node) return {};
-  return node::CheckCertificates(*NodeFilesOf(target), target.node->layout, std::time(nullptr));
+  return node::CheckCertificates(*target.OpenNodeFiles(), target.node->layout, std::time(nullptr));
 }
 
 std::vector<std::string> CertificateAddressWarnings(const datadir::Target& target,
@@ -23,7 +14,7 @@ std::vector<std::string> CertificateAddressWarnings(const datadir::Target& targe
   if (!target.node) return {};
   std::vector<std::string> warnings;
   for (const node::AddressFault& fault :
-       node::CheckCertificateAddresses(*NodeFilesOf(target), target.node->layout, peer_urls)) {
+       node::CheckCertificateAddresses(*target.OpenNodeFiles(), target.node->layout, peer_urls)) {
     warnings.push_back(Describe(fault));
   }
   return warnings;

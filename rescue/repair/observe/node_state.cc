@@ -11,9 +11,6 @@
 namespace rescue::observe {
 namespace {
 
-// etcd preallocates its next WAL segment in full.
-constexpr std::uint64_t kWalSegmentSize = 64'000'000;
-
 bool MayReadAndWrite(std::uint32_t uid, const Attributes& file) {
   constexpr std::uint32_t kReadWrite = 06;
   // The user may be in the file's group, or be granted the group's bits by an ACL.
@@ -115,8 +112,7 @@ Steps FindForceFlag(const datadir::Target& target, bool is_running) {
 
 }  // namespace
 
-NodeView::NodeView(const datadir::Target& target)
-    : view_(target.volume != nullptr ? VolumeFiles(*target.volume) : MachineFiles()) {
+NodeView::NodeView(const datadir::Target& target) : view_(target.OpenNodeFiles()) {
   if (!target.node) return;
   const node::Layout& layout = target.node->layout;
   if (layout.is_mounted || !layout.instead.empty()) return;
@@ -199,7 +195,7 @@ causes::Access CheckAccess(const datadir::Target& target, const NodeView& node) 
   }
   if (!target.data) return access;
   if (const auto space = datadir::SpaceForEtcd(target)) {
-    if (space->free < kWalSegmentSize + datadir::SpaceForStartupCopy(target))
+    if (space->free < datadir::kWalSegmentSize + datadir::SpaceForStartupCopy(target))
       access.free_bytes = space->free;
     access.lacks_inodes = target.volume == nullptr && space->free_inodes == 0;
   }
