@@ -4,6 +4,7 @@
 #include "rescue/advice/causes/observations.h"
 #include "rescue/advice/node/unit.h"
 #include "rescue/repair/datadir/data_dir.h"
+#include "rescue/repair/observe/live_source.h"
 
 namespace rescue::observe {
 
@@ -26,6 +27,9 @@ class NodeView {
 };
 
 causes::Configuration ReadConfiguration(const datadir::Target& target, bool is_running);
+// Adds the errors in etcd's files, and whether the member's address has changed, to
+// Observations::configuration. The members must have been probed.
+void CheckConfiguration(Observation& observation, const node::Resolver& resolve);
 
 // Returns the directory above the data directory that keeps etcd's user from reaching or creating it.
 causes::PathProblem FindClosedParent(const datadir::Target& target, const node::EtcdUser& user);

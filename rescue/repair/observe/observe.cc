@@ -12,7 +12,6 @@
 #include "rescue/repair/datadir/rescue_records.h"
 #include "rescue/repair/observe/certificate_checks.h"
 #include "rescue/repair/observe/commands.h"
-#include "rescue/repair/observe/configuration_checks.h"
 #include "rescue/repair/observe/member_data.h"
 #include "rescue/repair/observe/node_state.h"
 #include "rescue/repair/observe/other_copies.h"
