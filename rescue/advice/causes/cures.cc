@@ -54,9 +54,7 @@ Cause WithInquiry(const Situation& s, Cause cause, std::string question) {
   }
   cause.if_yes = ApplySteps(s);
   if (s.not_asked.empty()) {
-    cause.steps = {{.command = RescueCommand("diagnose"),
-                    .place = StepPlace::Other("on another member, if there is one"),
-                    .action = Action::kDiagnose}};
+    cause.steps = DiagnoseAt(StepPlace::Other("on another member, if there is one"));
     if (s.is_copy || !s.commands.access.empty()) return cause;
     // The others would only send the operator back here. A distribution finds its cluster itself.
     const bool has_nothing_to_recover = !s.has_data() || s.data.repair.is_possible.is_no();
@@ -242,9 +240,11 @@ std::string InConfiguration(const Situation& s, std::string_view suffix) {
 }
 
 Steps DiagnoseOn(const raftlog::Member& member) {
-  return {{.command = RescueCommand("diagnose"),
-           .place = StepPlace::On(NameOf(member)),
-           .action = Action::kDiagnose}};
+  return DiagnoseAt(StepPlace::On(NameOf(member)));
+}
+
+Steps DiagnoseAt(const StepPlace& place) {
+  return {{.command = RescueCommand("diagnose"), .place = place, .action = Action::kDiagnose}};
 }
 
 Step ReadSupervisorLog(const Situation& s) {
@@ -406,18 +406,19 @@ Cause WithRecovery(const Situation& s, Cause cause) {
 
 Cause WithRejoin(const Situation& s, Cause cause) {
   const bool is_foreign = compat::Contains(s.foreign, s.home->member);
-  const bool has_more = s.WeighAgainst(*s.home).has_more.is_yes();
-  const etcd::OwnPart& own = s.WeighAgainst(*s.home).parting.first;
-  if (etcd::JudgeLoss(s.WeighAgainst(*s.home).parting).maybe_deleted > 0 && !has_more) {
+  const Balance& balance = s.WeighAgainst(*s.home);
+  const bool has_more = balance.has_more.is_yes();
+  const bool rejoins = compat::Contains(s.commands.rejoin, Action::kRejoin, &Step::action);
+  const etcd::OwnPart& own = balance.parting.first;
+  if (etcd::JudgeLoss(balance.parting).maybe_deleted > 0 && !has_more) {
     cause.details.push_back(etcd::DescribeMaybeDeleted(own, s.name, "the cluster"));
   } else if (has_more || (own.keys && !own.is_contained()) || is_foreign ||
              compat::Contains(s.split, s.home->member)) {
     AddBalance(s, *s.home, cause);
   }
   if (s.has_data() && !s.is_empty() && !s.data.corruption.any() && !own.keys &&
-      !s.WeighAgainst(*s.home).parting.is_one_history() &&
+      !balance.parting.is_one_history() &&
       std::ranges::any_of(s.others, &MemberState::are_keys_hidden)) {
-    const bool rejoins = compat::Contains(s.commands.rejoin, Action::kRejoin, &Step::action);
     cause.details.push_back(fmt::format(
         "its keys were not compared with the cluster's, which takes a login or a client "
         "certificate; {}`compare` needs neither",
@@ -437,7 +438,7 @@ Cause WithRejoin(const Situation& s, Cause cause) {
     return WithRecovery(s, std::move(cause));
   }
   // Unlike rejoin, a distribution would copy the leader's data without checking it.
-  if (!compat::Contains(s.commands.rejoin, Action::kRejoin, &Step::action) && IsLeaderDisputed(s)) {
+  if (!rejoins && IsLeaderDisputed(s)) {
     cause.details.emplace_back(
         "the others have different data, so a new member may copy a corrupt one");
     return WithComparison(s, std::move(cause));

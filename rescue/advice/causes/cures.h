@@ -56,6 +56,7 @@ Steps NoteBeforeStart(const etcd::OwnPart& part, const std::string& name, const 
 std::string InConfiguration(const Situation& s, std::string_view suffix);
 // For a problem that is best seen from another member's node.
 Steps DiagnoseOn(const raftlog::Member& member);
+Steps DiagnoseAt(const StepPlace& place);
 // For an etcd that is stopped from outside.
 Step ReadSupervisorLog(const Situation& s);
 // Returns the running members that this one would join if it were started, unless they are known

@@ -74,9 +74,7 @@ Cause NothingFound(const Situation& s) {
                     .is_one_line = true}},
           .question = "is the data of all members lost?",
           .if_yes = ApplySteps(s),
-          .steps = {{.command = RescueCommand("diagnose"),
-                     .place = StepPlace::Other("on another member, if there is one"),
-                     .action = Action::kDiagnose}}};
+          .steps = DiagnoseAt(StepPlace::Other("on another member, if there is one"))};
 }
 
 }  // namespace

@@ -142,9 +142,7 @@ Detected NoEtcd(const Situation& s) {
   }
   return Cause{.summary = "This node is not meant to run etcd.",
                .evidence = s.access.without_etcd,
-               .steps = {{.command = RescueCommand("diagnose"),
-                          .place = StepPlace::Other("on a node that runs etcd, if there is one"),
-                          .action = Action::kDiagnose}}};
+               .steps = DiagnoseAt(StepPlace::Other("on a node that runs etcd, if there is one"))};
 }
 
 Detected Sqlite(const Situation& s) {
