@@ -2,7 +2,6 @@
 
 #include <fnmatch.h>
 
-#include "rescue/advice/node/manifest.h"
 #include "rescue/advice/node/settings_files.h"
 #include "rescue/advice/node/unit_syntax.h"
 #include "rescue/common/base/fields.h"
