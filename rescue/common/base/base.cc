@@ -8,23 +8,23 @@
 #include <ctime>
 #include <system_error>
 
+#include "rescue/common/base/secret_bytes.h"
 #include "rescue/common/base/unique_fd.h"
 
 namespace rescue {
 namespace {
 
-constexpr std::string_view kBase64Digits =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
-// The value of each base64 digit, and 0x80 for what is none.
-constexpr auto kBase64Values = [] {
-  std::array<std::uint8_t, 256> values{};
-  values.fill(0x80);
-  for (std::size_t i = 0; i < kBase64Digits.size(); ++i) {
-    values[static_cast<unsigned char>(kBase64Digits[i])] = static_cast<std::uint8_t>(i);
-  }
-  return values;
-}();
+// Decodes groups of four letters without padding into three bytes each.
+bool DecodeBase64Groups(std::string_view groups, std::span<std::byte> into) {
+  if (groups.empty()) return true;
+  // OpenSSL takes '=' for a zero anywhere. It also skips white space at both ends, which the size
+  // of the result shows.
+  if (groups.contains('=') || !std::in_range<int>(groups.size())) return false;
+  const int size = ::EVP_DecodeBlock(reinterpret_cast<unsigned char*>(into.data()),
+                                     reinterpret_cast<const unsigned char*>(groups.data()),
+                                     static_cast<int>(groups.size()));
+  return std::cmp_equal(size, into.size());
+}
 
 }  // namespace
 
@@ -67,30 +67,21 @@ std::optional<std::size_t> DecodeBase64(std::string_view text, std::span<std::by
     if (text.size() % 4 != 0) return std::nullopt;
     text.remove_suffix(text.ends_with("==") ? 2 : 1);
   }
-  // Bounds are checked once, not for each letter: most of a delta goes through here.
-  const std::size_t size = text.size() * 3 / 4;
-  std::byte* to = into.first(size).data();
-  const char* from = text.data();
-  std::uint32_t seen = 0;
-  std::uint32_t bits = 0;
-  const auto take = [&](std::size_t letters) {
-    bits = 0;
-    for (std::size_t i = 0; i < letters; ++i) {
-      const std::uint32_t value = kBase64Values[static_cast<unsigned char>(*from++)];
-      seen |= value;
-      bits |= value << (18 - 6 * i);
-    }
-    for (std::size_t i = 0; i + 1 < letters; ++i) {
-      *to++ = static_cast<std::byte>(bits >> (16 - 8 * i));
-    }
-  };
-  for (std::size_t left = text.size() / 4; left > 0; --left) take(4);
-  const std::size_t rest = text.size() % 4;
-  take(rest);
-  // Bits that are left over belong to no byte and must be zero.
-  const bool has_more = rest > 0 && (bits & (0xffffffU >> (8 * (rest - 1)))) != 0;
-  if (rest == 1 || (seen & 0x80) != 0 || has_more) return std::nullopt;
-  return size;
+  const std::size_t groups = text.size() / 4;
+  if (!DecodeBase64Groups(text.substr(0, 4 * groups), into.first(3 * groups))) return std::nullopt;
+  const std::string_view rest = text.substr(4 * groups);
+  if (rest.empty()) return 3 * groups;
+
+  // 'A' stands for zero. Bits that are left over belong to no byte, and must be zero too.
+  std::array<char, 4> letters = {'A', 'A', 'A', 'A'};
+  std::ranges::copy(rest, letters.begin());
+  const auto last = std::as_writable_bytes(std::span(letters));
+  const std::size_t count = rest.size() - 1;
+  const bool is_valid = count > 0 && DecodeBase64Groups(AsText(last), last.first(3)) &&
+                        last[count] == std::byte{0};
+  std::ranges::copy(last.first(count), into.subspan(3 * groups).begin());
+  Wipe(last);
+  return is_valid ? std::optional(3 * groups + count) : std::nullopt;
 }
 
 std::optional<Bytes> ParseBase64(std::string_view text) {

@@ -92,7 +92,8 @@ bool DecodeHex(std::string_view text, std::span<std::byte> into);
 // RFC 4648 section 4, padding optional on input; white space is not accepted.
 std::string ToBase64(ByteView bytes);
 std::optional<Bytes> ParseBase64(std::string_view text);
-// The same into memory of the caller's, at least as long as the text; gives how much there is.
+// The same into memory of the caller's, at least as long as the text, which may be the text's own.
+// Returns the number of bytes, and leaves no copy of them elsewhere.
 std::optional<std::size_t> DecodeBase64(std::string_view text, std::span<std::byte> into);
 
 // Text from a disk, the network or a user stays raw until it becomes part of a sentence or of a

@@ -24,26 +24,6 @@ std::string EscapedByte(char byte) {
 
 }  // namespace
 
-std::optional<char32_t> TakeCharacter(std::string_view& text) {
-  constexpr char32_t kLowestOfLength[] = {0, 0, 0x80, 0x800, 0x10000};
-  const std::string_view bytes = text;
-  text.remove_prefix(1);
-  const auto first = static_cast<unsigned char>(bytes[0]);
-  if (first < 0x80) return first;
-  const auto length = static_cast<std::size_t>(std::countl_one(first));
-  if (length < 2 || length > std::min(kLongestCharacter, bytes.size())) return std::nullopt;
-  char32_t value = first & (0xffU >> length);
-  for (const char byte : bytes.substr(1, length - 1)) {
-    const auto next = static_cast<unsigned char>(byte);
-    if ((next & 0xc0U) != 0x80) return std::nullopt;
-    value = value << 6U | (next & 0x3fU);
-  }
-  const bool is_surrogate = value >= 0xd800 && value <= 0xdfff;
-  if (value < kLowestOfLength[length] || value > 0x10ffff || is_surrogate) return std::nullopt;
-  text = bytes.substr(length);
-  return value;
-}
-
 std::string Printable(std::string_view text, std::size_t limit) {
   if (text.size() <= limit && std::ranges::all_of(text, IsPrintableAscii)) return std::string(text);
   std::string shown;

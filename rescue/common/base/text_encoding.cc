@@ -1,10 +1,12 @@
 #include "rescue/common/base/text_encoding.h"
 
 #include <strings.h>
+#include <utf8.h>
 
 #include <cctype>
 #include <iterator>
 #include <numeric>
+#include <ranges>
 #include <sstream>
 
 namespace rescue {
@@ -42,24 +44,32 @@ bool IsUtf16(ByteView text) {
   return start == kBigMark || start == kLittleMark || (start[0] == '\0') != (start[1] == '\0');
 }
 
-std::size_t DecodeUtf16(ByteView text, std::span<std::byte> into) {
-  const bool is_big = AsText(text).starts_with(kBigMark) || text.front() == std::byte{0};
-  const std::size_t high = is_big ? 0 : 1;
-  std::size_t size = 0;
-  const auto unit = [&](std::size_t at) {
-    return std::to_integer<char32_t>(text[at + high]) << 8 |
-           std::to_integer<char32_t>(text[at + 1 - high]);
+// Not iconv, which lacks UTF-16 in a static program, or crashes there.
+std::size_t DecodeUtf16(ByteView text, std::endian order, std::span<std::byte> into) {
+  const auto unit_at = [&](std::size_t index) -> char16_t {
+    ByteReader reader(text.subspan(2 * index));
+    return order == std::endian::big ? reader.Read<ub16>()->Get() : reader.Read<ul16>()->Get();
   };
-  for (std::size_t at = 0; at + 1 < text.size(); at += 2) {
-    char32_t letter = unit(at);
-    if (at == 0 && letter == 0xFEFF) continue;
-    if (letter >= 0xD800 && letter < 0xDC00 && at + 3 < text.size()) {
-      at += 2;
-      letter = 0x10000 + ((letter - 0xD800) << 10) + ((unit(at) - 0xDC00) & 0x3FF);
-    }
-    size += EncodeUtf8(letter, into.subspan(size));
+  const auto units =
+      std::views::iota(std::size_t{0}, text.size() / 2) | std::views::transform(unit_at);
+  char* const start = reinterpret_cast<char*>(into.data());
+  char* end = start;
+  for (auto unit = units.begin(); unit != units.end();) {
+    // utfcpp's checked functions would throw a part of the text, which may be a secret.
+    const bool is_pair = unit + 1 != units.end() && utf8::internal::is_lead_surrogate(unit[0]) &&
+                         utf8::internal::is_trail_surrogate(unit[1]);
+    end = is_pair ? utf8::unchecked::utf16to8(unit, unit + 2, end)
+                  : utf8::unchecked::append(*unit, end);
+    unit += is_pair ? 2 : 1;
   }
-  return size;
+  return static_cast<std::size_t>(end - start);
+}
+
+std::size_t DecodeUtf16(ByteView text, std::span<std::byte> into) {
+  const std::string_view start = AsText(text).substr(0, 2);
+  const bool is_big = start == kBigMark || start.starts_with('\0');
+  if (start == kBigMark || start == kLittleMark) text = text.subspan(2);
+  return DecodeUtf16(text, is_big ? std::endian::big : std::endian::little, into);
 }
 
 std::string PlainText(std::string_view text) {
@@ -129,17 +139,23 @@ std::string LowerCase(std::string text) {
   return text;
 }
 
+std::size_t CharacterSize(char first) {
+  return static_cast<std::size_t>(std::max<std::ptrdiff_t>(utf8::internal::sequence_length(&first), 1));
+}
+
+bool ContinuesCharacter(char byte) { return utf8::internal::is_trail(byte); }
+
+std::optional<char32_t> TakeCharacter(std::string_view& text) {
+  const std::string_view bytes = text.substr(0, CharacterSize(text.front()));
+  const bool is_valid = utf8::is_valid(bytes.begin(), bytes.end());
+  text.remove_prefix(is_valid ? bytes.size() : 1);
+  if (!is_valid) return std::nullopt;
+  return utf8::unchecked::peek_next(bytes.begin());
+}
+
 std::size_t EncodeUtf8(char32_t character, std::span<std::byte> into) {
-  if (character < 0x80) {
-    into[0] = static_cast<std::byte>(character);
-    return 1;
-  }
-  const std::size_t size = character < 0x800 ? 2 : character < 0x10000 ? 3 : 4;
-  for (std::size_t i = size - 1; i > 0; --i, character >>= 6U) {
-    into[i] = static_cast<std::byte>(0x80U | (character & 0x3FU));
-  }
-  into[0] = static_cast<std::byte>((0xFF00U >> size & 0xFFU) | character);
-  return size;
+  char* const start = reinterpret_cast<char*>(into.data());
+  return static_cast<std::size_t>(utf8::unchecked::append(character, start) - start);
 }
 
 std::string UuidDigits(std::string_view text) {

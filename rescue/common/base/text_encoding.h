@@ -7,7 +7,10 @@ namespace rescue {
 
 // UTF-16, with a byte-order mark or without: what PowerShell's `>` writes.
 bool IsUtf16(ByteView text);
-// UTF-16 as UTF-8, into memory of the caller's; gives how much there is.
+// Converts UTF-16 to UTF-8 in the caller's memory, and returns its size. Half of a surrogate pair
+// becomes three bytes that are not valid UTF-8.
+std::size_t DecodeUtf16(ByteView text, std::endian order, std::span<std::byte> into);
+// The same for text that IsUtf16, whose first bytes show the order. It drops a byte-order mark.
 std::size_t DecodeUtf16(ByteView text, std::span<std::byte> into);
 // How much memory that takes at most.
 constexpr std::size_t RoomForUtf8(std::size_t utf16_bytes) { return utf16_bytes / 2 * 3; }
@@ -29,6 +32,10 @@ std::vector<std::string> WordsOf(std::string_view text);
 // Of ASCII letters.
 std::string LowerCase(std::string text);
 
+// Returns the length of the UTF-8 sequence that starts with this byte, or 1 if none does.
+std::size_t CharacterSize(char first);
+// Returns true for the bytes of a UTF-8 sequence that follow its first.
+bool ContinuesCharacter(char byte);
 // Removes the first character from `text`, which must not be empty. If that is not valid UTF-8, it
 // removes one byte and returns nullopt.
 std::optional<char32_t> TakeCharacter(std::string_view& text);

@@ -58,6 +58,34 @@ TEST_CASE("UnfinishedUtf16IsDecodedAsFarAsItGoes") {
   });
 }
 
+TEST_CASE("HalfOfASurrogatePairIsRefusedAndKeepsTheNextCharacter") {
+  for (const std::string& half : {"\x34\xD8"s, "\x1E\xDD"s}) {
+    const std::string saved = "\"\0"s + half + "a\0\"\0"s;
+    CHECK(PlainText(saved).ends_with("a\""));
+    const auto json = ParseJson(saved);
+    REQUIRE_FALSE(json);
+    CHECK(json.error().message.contains("not valid UTF-8"));
+  }
+}
+
+TEST_CASE("InvalidUtf8IsTakenByteByByte") {
+  // Truncated, overlong, a surrogate, above U+10FFFF, and two bytes that start no sequence.
+  for (const std::string_view invalid :
+       {"\xE2\x82", "\xC0\xAF", "\xED\xA0\x80", "\xF4\x90\x80\x80", "\x80", "\xFF"}) {
+    std::string_view rest = invalid;
+    CHECK_FALSE(TakeCharacter(rest).has_value());
+    CHECK(rest == invalid.substr(1));
+  }
+}
+
+TEST_CASE("Base64HasNoWhiteSpaceAndPaddingOnlyAtItsEnd") {
+  for (const char* const invalid : {"QQ==QUJD", "QU=D", "Q===", "====", "    QUJD", "QUJD\n\n\n\n",
+                                    "QUJD----", "QUJD QQ", "QUJDQ", "QR", "QUJ="}) {
+    CAPTURE(invalid);
+    CHECK_FALSE(ParseBase64(invalid).has_value());
+  }
+}
+
 TEST_CASE("AUuidIsOneAsEveryToolShowsIt") {
   for (const char* shown :
        {"78587c41-ed99-4337-8022-dc28be882f72", "UUID=78587C41-ED99-4337-8022-DC28BE882F72",

@@ -403,7 +403,7 @@ void TypedText::Remove(std::size_t at, std::size_t count) {
 void TypedText::RemoveLastCharacter() {
   if (empty()) return;
   std::size_t left = size_ - 1;
-  while (left > 0 && (text()[left] & 0xC0) == 0x80) --left;
+  while (left > 0 && ContinuesCharacter(text()[left])) --left;
   Shorten(left);
 }
 
