@@ -92,8 +92,9 @@ class Azure final : public Provider {
       for (const Element& blob : root["Blobs"].children) {
         if (blob.name != "Blob" || IsExcluded(blob["Tags"])) continue;
         const Element& properties = blob["Properties"];
-        listing.objects.push_back({blob["Name"].text, NumberIn(properties["Content-Length"].text),
-                                   "", Quoted(properties["Etag"].text)});
+        listing.objects.push_back({blob["Name"].exact_text,
+                                   NumberIn(properties["Content-Length"].text), "",
+                                   Quoted(properties["Etag"].text)});
       }
       const std::string& next = root["NextMarker"].text;
       if (next.empty()) return listing;

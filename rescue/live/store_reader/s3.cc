@@ -20,7 +20,8 @@ struct History {
 };
 
 Object ObjectOf(const Element& element) {
-  return {element["Key"].text, NumberIn(element["Size"].text), "", Quoted(element["ETag"].text)};
+  return {element["Key"].exact_text, NumberIn(element["Size"].text), "",
+          Quoted(element["ETag"].text)};
 }
 
 class S3 : public Provider {
@@ -130,7 +131,7 @@ class S3 : public Provider {
       ASSIGN_OR_RETURN(const Element root, compat::AndThen(ask(request), XmlOf));
       for (const Element& each : root.children) {
         if (each.name == "DeleteMarker" && each["IsLatest"].text == "true") {
-          keys[each["Key"].text].deleted = true;
+          keys[each["Key"].exact_text].deleted = true;
         }
         if (each.name != "Version") continue;
         Object object = ObjectOf(each);
@@ -138,7 +139,7 @@ class S3 : public Provider {
         keys[object.key].versions.push_back(std::move(object));
       }
       if (root["IsTruncated"].text != "true") break;
-      request.query["key-marker"] = root["NextKeyMarker"].text;
+      request.query["key-marker"] = root["NextKeyMarker"].exact_text;
       request.query["version-id-marker"] = root["NextVersionIdMarker"].text;
     }
     return Chosen(keys, ask);

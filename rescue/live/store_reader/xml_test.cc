@@ -26,6 +26,57 @@ TEST_CASE("AnAnswersElementsAndTheirText") {
   CHECK((*root)["not"]["there"].text.empty());
 }
 
+TEST_CASE("AKeyKeepsItsWhiteSpace") {
+  const std::pair<std::string_view, std::string_view> keys[] = {
+      {" a b ", " a b "},
+      {" ", " "},
+      {"\ta\r\n", "\ta\r\n"},
+      {"&#32;a&#13;", " a\r"},
+      {" <![CDATA[ a ]]> <!-- b -->&amp; ", "  a  & "}};
+  for (const auto& [written, key] : keys) {
+    CAPTURE(written);
+    const auto root = ParseXml(fmt::format("<Contents>\n <Key>{}</Key>\n</Contents>", written));
+    REQUIRE(root);
+    CHECK((*root)["Key"].exact_text == key);
+  }
+}
+
+TEST_CASE("AQuotedBracketDoesNotEndATag") {
+  const auto root = ParseXml(R"(<List a="/>"><Key b='>'>c</Key></List>)");
+  REQUIRE(root);
+  CHECK((*root)["Key"].exact_text == "c");
+}
+
+TEST_CASE("AnEndTagMustMatchItsStartTag") {
+  CHECK_FALSE(ParseXml("<a></b>"));
+  CHECK_FALSE(ParseXml("<a><b></a></b>"));
+}
+
+TEST_CASE("ATruncatedAnswerIsRejected") {
+  for (std::size_t size = 0; size < kList.size(); ++size) {
+    CAPTURE(size);
+    CHECK_FALSE(ParseXml(kList.substr(0, size)));
+  }
+}
+
+TEST_CASE("EntitiesOfADocumentTypeAreNotExpanded") {
+  const auto root = ParseXml(R"(<!DOCTYPE a [<!ENTITY b "c">]><a>&b;</a>)");
+  REQUIRE(root);
+  CHECK(root->text == "&b;");
+}
+
+TEST_CASE("ElementsAreNestedAtMost16LevelsDeep") {
+  const auto nested = [](int depth) {
+    std::string text;
+    for (int i = 0; i < depth; ++i) text += "<a>";
+    for (int i = 0; i < depth; ++i) text += "</a>";
+    return text;
+  };
+  CHECK(ParseXml(nested(16)));
+  CHECK_FALSE(ParseXml(nested(17)));
+  CHECK_FALSE(ParseXml(nested(100'000)));
+}
+
 TEST_CASE("WhatIsNoXmlIsNothing") {
   for (const char* const text :
        {"", "text", "<a>", "</a>", "<a></a></b>", "<a/><b/>", "<", "<a", "{}"}) {

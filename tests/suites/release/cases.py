@@ -258,9 +258,11 @@ def sums(bench):
         document = json.load(file)
     names = {package["name"] for package in document["packages"]}
     check({"etcd-rescue", "libarchive-dev", "libarchive13t64", "libc-ares-dev", "libcares2", "libnghttp2-dev", "libyaml-cpp-dev", "nlohmann-json3-dev",
-           "libcryptsetup12", "libmount-dev", "libmount1", "grub-pc-bin"} <= names, "the list lacks libraries: %s" % sorted(names))
+           "libcryptsetup12", "libmount-dev", "libmount1", "libpugixml-dev", "libpugixml1v5", "libutfcpp-dev", "grub-pc-bin"} <= names,
+          "the list lacks libraries: %s" % sorted(names))
     licences = {package["name"]: package["licenseDeclared"] for package in document["packages"]}
     check(licences["nlohmann-json3-dev"] == "MIT" and licences["libmount1"] == "GPL-2.0-or-later", "licences: %s" % licences)
+    check(licences["libpugixml-dev"] == "MIT" and licences["libutfcpp-dev"] == "BSL-1.0", "licences: %s" % licences)
     known = {package["SPDXID"] for package in document["packages"]} | {"SPDXRef-DOCUMENT"}
     check(all({relation["spdxElementId"], relation["relatedSpdxElement"]} <= known for relation in document["relationships"]), "a relation to nothing")
     with open(os.path.join(release, "SHA256SUMS"), encoding="utf-8") as file:
