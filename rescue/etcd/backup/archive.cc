@@ -5,6 +5,8 @@
 
 #include <clocale>
 
+#include "rescue/common/base/compression.h"
+
 namespace rescue::backup {
 namespace {
 
@@ -12,16 +14,6 @@ constexpr std::size_t kFirstBytes = 1024;
 constexpr std::size_t kArchiveBuffer = 256 * kKiB;
 constexpr std::size_t kMaxArchiveEntries = 1'000'000;
 constexpr std::uint64_t kMaxArchiveSize = 1024 * kGiB;
-constexpr std::string_view kZipMagic = "PK\x03\x04";
-
-constexpr std::pair<std::string_view, Compression> kSignatures[] = {
-    {"\x1F\x8B", Compression::kGzip},
-    {"\xFD\x37\x7A\x58\x5A", Compression::kXz},
-    {"\x28\xB5\x2F\xFD", Compression::kZstd},
-    {"\x50\x2A\x4D\x18", Compression::kZstd},  // pzstd begins with a skippable frame.
-    {"BZh", Compression::kBzip2},
-    {"\x04\x22\x4D\x18", Compression::kLz4},
-    {"\x02\x21\x4C\x18", Compression::kLz4}};
 
 // What another program has to decrypt or unpack.
 struct Packer {
@@ -32,7 +24,7 @@ struct Packer {
 constexpr std::string_view kGnuPg = "GnuPG";
 constexpr std::string_view kDecrypt = "gpg -o snapshot.db -d {}";
 constexpr Packer kPackers[] = {
-    {"7z\xBC\xAF", "7z", "7z x {}"},
+    {k7zSignature, "7z", "7z x {}"},
     {"Salted__", "openssl enc",
      "test ! -e snapshot.db && openssl enc -d -aes-256-cbc -pbkdf2 -in {} -out snapshot.db"},
     {"age-encryption.org", "age", "test ! -e snapshot.db && age -d -i KEYFILE -o snapshot.db {}"},
@@ -60,10 +52,12 @@ bool StartsAsTar(std::string_view start) {
 Compression CompressionBySignature(std::string_view start) {
   // Unlike the other signatures, these letters can begin the first name in a tar file.
   if (start.starts_with("BZh") && StartsAsTar(start)) return Compression::kNone;
-  for (const auto& [signature, compression] : kSignatures) {
-    if (start.starts_with(signature)) return compression;
+  const Compressor* const compressor = FindCompressor(start);
+  using enum Compression;
+  for (const Compression compression : {kGzip, kXz, kZstd, kBzip2, kLz4}) {
+    if (compressor != nullptr && compressor->name == Name(compression)) return compression;
   }
-  return Compression::kNone;
+  return kNone;
 }
 
 // Some Windows programs separate names with backslashes.
@@ -246,7 +240,7 @@ Result<Packing> FindPacking(const ReadableFile& file, const std::string& name,
                             std::string_view shown) {
   Packing packing;
   ASSIGN_OR_RETURN(packing.start, ReadExactly(file, 0, std::min(file.size(), kFirstBytes)));
-  if (AsText(packing.start).starts_with(kZipMagic)) return Packing{Compression::kZip, true, {}};
+  if (AsText(packing.start).starts_with(kZipSignature)) return Packing{Compression::kZip, true, {}};
   // The signature comes first, because lz4 leaves so much unchanged that it can look like its input.
   packing.compression = CompressionBySignature(AsText(packing.start));
   if (!packing.is_packed() && StartsAsBackend(packing.start)) return packing;
@@ -261,7 +255,7 @@ Result<Packing> FindPacking(const ReadableFile& file, const std::string& name,
     if (start) packing.start = *std::move(start);
   }
   const std::string_view start = AsText(packing.start);
-  packing.is_archive = start.starts_with(kZipMagic) || StartsAsTar(start);
+  packing.is_archive = start.starts_with(kZipSignature) || StartsAsTar(start);
   if (start.starts_with("SQLite format 3")) {
     return Fail(
         ErrorKind::kUsage, "not-etcd",

@@ -1,5 +1,6 @@
 #include "rescue/repair/datadir/renamed_segments.h"
 
+#include "rescue/common/base/compression.h"
 #include "rescue/common/base/text_encoding.h"
 #include "rescue/common/base/watched_view.h"
 #include "rescue/etcd/raftlog/log.h"
@@ -9,15 +10,6 @@ namespace {
 
 using raftlog::SegmentName;
 
-struct Compression {
-  std::string_view magic;
-  std::string_view unpack;  // writes to standard output
-};
-constexpr Compression kCompressions[] = {{"\x1f\x8b", "gzip -dc"},
-                                         {"\xfd\x37zXZ", "xz -dc"},
-                                         {"\x28\xb5\x2f\xfd", "zstd -dc"},
-                                         {"BZh", "bzip2 -dc"}};
-
 // A segment starts with an 8-byte length and a CRC record (raftlog/FORMAT.md). In the first segment
 // of a WAL, that CRC is 0.
 constexpr std::size_t kLengthBytes = 8;
@@ -26,7 +18,7 @@ constexpr std::string_view kCrcRecord = "\x08\x04\x10";
 struct RenamedFile {
   std::string name;
   std::optional<SegmentName> segment;  // nullopt if neither name nor content determines it
-  std::string_view unpack;             // empty if the file is not compressed
+  const Compressor* compressor;        // null if the file is not compressed
 };
 
 // Finds "SEQUENCE-INDEX" anywhere in the name, in either case and with any separator.
@@ -43,7 +35,7 @@ std::optional<SegmentName> FindSegmentName(std::string_view file_name) {
 
 // Returns nullopt if the file holds no segment.
 Result<std::optional<RenamedFile>> Examine(const FileView& data, const std::string& name) {
-  RenamedFile renamed{name, FindSegmentName(name), {}};
+  RenamedFile renamed{name, FindSegmentName(name), nullptr};
   // etcd prepares the next segment as 0.tmp or 1.tmp.
   if (!renamed.segment && name.ends_with(".tmp")) return std::nullopt;
   ASSIGN_OR_RETURN(const auto file, data.Open(JoinPath(etcd::kLogDirectory, name)));
@@ -55,10 +47,8 @@ Result<std::optional<RenamedFile>> Examine(const FileView& data, const std::stri
     if (!renamed.segment && start.back() == '\0') renamed.segment = SegmentName{0, 0};
     return renamed;
   }
-  for (const auto& [magic, unpack] : kCompressions) {
-    if (start.starts_with(magic)) renamed.unpack = unpack;
-  }
-  if (!renamed.segment || renamed.unpack.empty()) return std::nullopt;
+  renamed.compressor = FindCompressor(start);
+  if (!renamed.segment || renamed.compressor == nullptr) return std::nullopt;
   return renamed;
 }
 
@@ -111,9 +101,10 @@ Status RefuseRenamedSegments(const Target& target, const etcd::Findings& finding
     names.push_back(Printable(file.name, 120));
     const std::string original =
         path(file.segment ? raftlog::FormatSegmentName(*file.segment) : "SEQUENCE-INDEX.wal");
-    commands.push_back(file.unpack.empty()
-                           ? fmt::format("mv -n {} {}", path(file.name), original)
-                           : fmt::format("{} < {} > {}", file.unpack, path(file.name), original));
+    commands.push_back(
+        file.compressor == nullptr
+            ? fmt::format("mv -n {} {}", path(file.name), original)
+            : fmt::format("{} -dc < {} > {}", file.compressor->name, path(file.name), original));
   }
   return Fail(
       ErrorKind::kRefused, "log-renamed",

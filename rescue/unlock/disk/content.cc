@@ -3,6 +3,7 @@
 #include <blkid/blkid.h>
 #include <unistd.h>
 
+#include "rescue/common/base/compression.h"
 #include "rescue/unlock/disk/block_device.h"
 #include "rescue/unlock/disk/ext4.h"
 #include "rescue/unlock/disk/luks2.h"
@@ -62,16 +63,19 @@ constexpr Wrapped kWrapped[] = {{"QFI\xfb", "qcow2"},
                                 {"vhdxfile", "vhdx"},
                                 {"<<< ", "vdi"},  // "<<< Oracle VM VirtualBox Disk Image >>>"
                                 {std::string_view("VMA\0", 4), "vma"},
-                                {"\x1f\x8b", "gzip", "gunzip DEVICE"},
-                                {"\xfd"
-                                 "7zXZ",
-                                 "xz", "unxz DEVICE"},
-                                {"\x28\xb5\x2f\xfd", "zstd", "unzstd DEVICE"},
-                                {"BZh", "bzip2", "bunzip2 DEVICE"},
-                                {"\x04\x22\x4d\x18", "lz4", "unlz4 DEVICE"},
-                                {"PK\x03\x04", "zip", "unzip DEVICE"},
-                                {"7z\xbc\xaf", "7z", "7z x DEVICE"},
-                                {"ustar", "tar", "tar -xkf DEVICE", 257}};  // OVA, too
+                                {kZipSignature, "zip", "unzip"},
+                                {k7zSignature, "7z", "7z x"},
+                                {"ustar", "tar", "tar -xkf", 257}};  // OVA, too
+
+std::optional<Wrapped> FindWrapped(std::string_view start) {
+  if (const Compressor* const compressor = FindCompressor(start)) {
+    return Wrapped{compressor->signature, compressor->name, compressor->unpack};
+  }
+  for (const Wrapped& one : kWrapped) {
+    if (start.substr(std::min(one.at, start.size())).starts_with(one.mark)) return one;
+  }
+  return std::nullopt;
+}
 
 // What is still there when a disk's beginning was damaged or written over, and what puts that in
 // order again. Sizes are those that mkfs chooses.
@@ -132,15 +136,11 @@ void LookForRest(int fd, Content& content) {
 void LookForOthers(int fd, Content& content) {
   Probe(fd, content);
   if (content.word.empty() && content.why.empty()) {
-    const Bytes start = ReadSome(fd, 0, kSector);
-    const auto found = std::ranges::find_if(kWrapped, [&](const Wrapped& one) {
-      return AsText(start).substr(std::min(one.at, start.size())).starts_with(one.mark);
-    });
-    if (found != std::end(kWrapped)) {
+    if (const auto found = FindWrapped(AsText(ReadSome(fd, 0, kSector)))) {
       content.word = found->word;
       if (!found->unpack.empty()) {
         content.next = Offer("unpack the file with {}[, then pass the result to <--disk>]",
-                             AsCommand(std::string(found->unpack)));
+                             AsCommand(fmt::format("{} DEVICE", found->unpack)));
       }
     }
     if (content.word.empty()) LookForRest(fd, content);
