@@ -1,7 +1,5 @@
 #include "rescue/live/rejoin/local_etcd.h"
 
-#include <fcntl.h>
-#include <spawn.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -14,26 +12,15 @@
 #include "rescue/live/cluster/peer_probe.h"
 #include "rescue/live/local/local_etcd.h"
 #include "rescue/live/network/network.h"
+#include "rescue/live/network/spawn.h"
 
 namespace rescue::rejoin {
 namespace {
 
-bool RunQuietly(std::vector<std::string> words) {
-  std::vector<char*> arguments;
-  arguments.reserve(words.size() + 1);
-  for (std::string& word : words) arguments.push_back(word.data());
-  arguments.push_back(nullptr);
-  posix_spawn_file_actions_t actions;
-  ::posix_spawn_file_actions_init(&actions);
-  for (const int fd : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
-    ::posix_spawn_file_actions_addopen(&actions, fd, "/dev/null", O_RDWR, 0);
-  }
-  pid_t child = 0;
-  const int error =
-      ::posix_spawnp(&child, arguments.front(), &actions, nullptr, arguments.data(), environ);
-  ::posix_spawn_file_actions_destroy(&actions);
+bool RunQuietly(const std::vector<std::string>& words) {
+  const auto child = host::Spawn(words.front(), words);
   int status = 0;
-  return error == 0 && ::waitpid(child, &status, 0) == child && status == 0;
+  return child && ::waitpid(*child, &status, 0) == *child && status == 0;
 }
 
 }  // namespace

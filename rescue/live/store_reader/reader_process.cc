@@ -1,9 +1,9 @@
 #include "rescue/live/store_reader/reader_process.h"
 
 #include <fcntl.h>
-#include <spawn.h>
 #include <sys/auxv.h>
 
+#include "rescue/live/network/spawn.h"
 #include "rescue/repair/store/pipe_protocol.h"
 
 namespace rescue::store {
@@ -11,11 +11,13 @@ namespace {
 
 // A chroot or an initramfs may have no /proc. The path with which the program was started still
 // works there, because the program never changes its working directory.
-const char* PathOfThisProgram() {
+std::string PathOfThisProgram() {
   constexpr const char* kInProc = "/proc/self/exe";
   // NOLINTNEXTLINE(performance-no-int-to-ptr)
   const auto* const started_as = reinterpret_cast<const char*>(::getauxval(AT_EXECFN));
-  return ::access(kInProc, F_OK) == 0 || started_as == nullptr ? kInProc : started_as;
+  if (::access(kInProc, F_OK) == 0 || started_as == nullptr) return kInProc;
+  // Without a slash, the name would be searched in PATH.
+  return started_as[0] == '/' ? started_as : fmt::format("./{}", started_as);
 }
 
 }  // namespace
@@ -33,17 +35,11 @@ Result<ReaderPipes> StartReader() {
   // A larger pipe saves context switches.
   (void)::fcntl(up[1], F_SETPIPE_SZ, kLargestRead);
 
-  posix_spawn_file_actions_t actions{};
-  (void)::posix_spawn_file_actions_init(&actions);
-  (void)::posix_spawn_file_actions_adddup2(&actions, its_in.get(), STDIN_FILENO);
-  (void)::posix_spawn_file_actions_adddup2(&actions, its_out.get(), STDOUT_FILENO);
-  std::string name = "etcd-rescue";
-  std::string command = "read-store";
-  const std::array<char*, 3> arguments = {name.data(), command.data(), nullptr};
-  const int error = ::posix_spawn(&pipes.process, PathOfThisProgram(), &actions, nullptr,
-                                  arguments.data(), ::environ);
-  (void)::posix_spawn_file_actions_destroy(&actions);
-  if (error != 0) return FailErrno("start", "the object store reader", error);
+  const auto process =
+      host::Spawn(PathOfThisProgram(), {"etcd-rescue", "read-store"},
+                  {its_in.get(), its_out.get(), host::StandardStreams::kInherited});
+  if (!process) return FailErrno("start", "the object store reader", process.error());
+  pipes.process = *process;
   return pipes;
 }
 
