@@ -77,8 +77,8 @@ std::optional<std::size_t> DecodeBase64(std::string_view text, std::span<std::by
   std::ranges::copy(rest, letters.begin());
   const auto last = std::as_writable_bytes(std::span(letters));
   const std::size_t count = rest.size() - 1;
-  const bool is_valid = count > 0 && DecodeBase64Groups(AsText(last), last.first(3)) &&
-                        last[count] == std::byte{0};
+  const bool is_valid =
+      count > 0 && DecodeBase64Groups(AsText(last), last.first(3)) && last[count] == std::byte{0};
   std::ranges::copy(last.first(count), into.subspan(3 * groups).begin());
   Wipe(last);
   return is_valid ? std::optional(3 * groups + count) : std::nullopt;

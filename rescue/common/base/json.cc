@@ -1,5 +1,7 @@
 #include "rescue/common/base/json.h"
 
+#include <utf8.h>
+
 #include <spanstream>
 
 #include "rescue/common/base/text_encoding.h"
@@ -170,12 +172,8 @@ std::size_t LineOfField(std::string_view text, std::string_view field) {
 }
 
 std::size_t LineNotInUtf8(std::string_view text) {
-  for (std::size_t line = 1; !text.empty();) {
-    const auto character = TakeCharacter(text);
-    if (!character) return line;
-    if (*character == '\n') ++line;
-  }
-  return 0;
+  const auto* const invalid = utf8::find_invalid(text.begin(), text.end());
+  return invalid == text.end() ? 0 : LineAt(text, static_cast<std::size_t>(invalid - text.begin()));
 }
 
 const json& ValueAt(const json& document, std::string_view place) {

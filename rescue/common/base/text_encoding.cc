@@ -140,7 +140,8 @@ std::string LowerCase(std::string text) {
 }
 
 std::size_t CharacterSize(char first) {
-  return static_cast<std::size_t>(std::max<std::ptrdiff_t>(utf8::internal::sequence_length(&first), 1));
+  return static_cast<std::size_t>(
+      std::max<std::ptrdiff_t>(utf8::internal::sequence_length(&first), 1));
 }
 
 bool ContinuesCharacter(char byte) { return utf8::internal::is_trail(byte); }

@@ -28,7 +28,7 @@ class FormerCollector {
     for (const Edit& edit : edits_) {
       RETURN_IF_ERROR(std::visit([this](const auto& e) { return Visit(e); }, edit));
       if (!ChangesNames(edit)) continue;
-      for (const std::string& parent : ParentsOf(edit)) RETURN_IF_ERROR(TouchOnly(parent));
+      for (const std::string& parent : ParentsOf(edit)) RETURN_IF_ERROR(Touch(parent));
       ++step_;
     }
     return {};
@@ -147,13 +147,15 @@ class FormerCollector {
   }
 
   Status Visit(const Exchange& e) {
-    RETURN_IF_ERROR(TouchOnly(e.first));
-    return TouchOnly(e.second);
+    RETURN_IF_ERROR(Touch(e.first));
+    RETURN_IF_ERROR(Touch(e.second));
+    return {};
   }
 
   Status Visit(const Rename& e) {
     Grow(e.to, kBlock);
-    return TouchOnly(e.from);
+    RETURN_IF_ERROR(Touch(e.from));
+    return {};
   }
 
   Status Visit(const Remove& e) {
@@ -189,11 +191,6 @@ class FormerCollector {
     balance.most = std::max(balance.most, balance.grown - balance.freed);
   }
 
-  Status TouchOnly(std::string_view path) {
-    ASSIGN_OR_RETURN([[maybe_unused]] const Touched* entry, Touch(path));
-    return {};
-  }
-
   const FileView& data_;
   const EditList& edits_;
   const std::vector<const Edit*> names_;
@@ -203,14 +200,14 @@ class FormerCollector {
 };
 
 // Which ranges of which final file the edits have written.
-std::map<std::string, std::vector<Range>> WrittenRanges(const EditList& edits) {
+std::map<std::string, std::vector<ByteRange>> WrittenRanges(const EditList& edits) {
   const auto names = NameEdits(edits);
-  std::map<std::string, std::vector<Range>> written;
+  std::map<std::string, std::vector<ByteRange>> written;
   std::size_t step = 0;
   for (const Edit& edit : edits) {
     if (ChangesNames(edit)) ++step;
     if (std::holds_alternative<Remove>(edit)) continue;
-    Range range;
+    ByteRange range;
     if (const auto* write = std::get_if<WriteRange>(&edit)) {
       range = {write->offset, write->bytes.size()};
     } else if (const auto* create = std::get_if<CreateFile>(&edit)) {
@@ -229,7 +226,7 @@ Result<std::vector<After>> ExpectedAfter(const FileView& result, const EditList&
     ASSIGN_OR_RETURN(const FileStatus status, result.Stat(path));
     if (status.type != FileType::kRegular) continue;
     After after{path, status.size, 0, {}, {}};
-    for (const Range& range : Merged(ranges)) {
+    for (const ByteRange& range : Merged(ranges)) {
       if (range.offset >= status.size) continue;
       after.written.push_back({range.offset, std::min(range.length, status.size - range.offset)});
     }
@@ -256,14 +253,13 @@ Status AddFiles(const FileView& data, const std::string& path, std::vector<std::
 }
 
 // Returns the parts of these ranges that can be read, block by block.
-Result<std::vector<Range>> ReadableParts(const FileView& data, const std::string& path,
-                                         const std::vector<Range>& ranges) {
+Result<std::vector<ByteRange>> ReadableParts(const FileView& data, const std::string& path,
+                                             const std::vector<ByteRange>& ranges) {
   ASSIGN_OR_RETURN(const auto file, data.Open(path));
-  std::vector<Range> parts;
-  for (const Range& range : ranges) {
-    const std::uint64_t end = range.offset + range.length;
-    for (std::uint64_t at = range.offset; at < end; at = WholeBlocks(at + 1)) {
-      const Range part{at, std::min(end, WholeBlocks(at + 1)) - at};
+  std::vector<ByteRange> parts;
+  for (const ByteRange& range : ranges) {
+    for (std::uint64_t at = range.offset; at < range.end(); at = WholeBlocks(at + 1)) {
+      const ByteRange part{at, std::min(range.end(), WholeBlocks(at + 1)) - at};
       if (ReadExactly(*file, part.offset, part.length)) parts.push_back(part);
     }
   }
@@ -281,10 +277,10 @@ Result<After> Witness(const FileView& data, const JournalPlan& plan, std::string
   const auto former = std::ranges::find(plan.former, path, &Former::path);
   if (former != plan.former.end()) {
     end = std::min(end, former->min_size);
-    for (const Range& saved : former->saved) {
+    for (const ByteRange& saved : former->saved) {
       if (saved.offset >= end) break;
       if (saved.offset > at) witness.written.push_back({at, saved.offset - at});
-      at = saved.offset + saved.length;
+      at = saved.end();
     }
   }
   if (at < end) witness.written.push_back({at, end - at});
@@ -312,14 +308,14 @@ Status AddWitnesses(const FileView& data, JournalPlan& plan) {
   return {};
 }
 
-bool Covers(const std::vector<Range>& ranges, std::uint64_t offset, std::uint64_t length) {
-  return std::ranges::any_of(ranges, [&](const Range& range) {
-    return range.offset <= offset && offset + length <= range.offset + range.length;
+bool Covers(const std::vector<ByteRange>& ranges, std::uint64_t offset, std::uint64_t length) {
+  return std::ranges::any_of(ranges, [&](const ByteRange& range) {
+    return range.offset <= offset && offset + length <= range.end();
   });
 }
 
 // What is overwritten because it cannot be read was nothing that anybody had: it is saved as zeros.
-Result<Bytes> ReadToSave(const ReadableFile& file, const std::vector<Range>& unreadable,
+Result<Bytes> ReadToSave(const ReadableFile& file, const std::vector<ByteRange>& unreadable,
                          std::uint64_t offset, std::uint64_t length) {
   auto bytes = ReadExactly(file, offset, length);
   if (bytes || unreadable.empty() || !IsReadError(bytes.error())) return bytes;
@@ -333,8 +329,8 @@ Result<Bytes> ReadToSave(const ReadableFile& file, const std::vector<Range>& unr
   return piece;
 }
 
-std::vector<Range> UnreadableIn(const EditList& edits, std::string_view path) {
-  std::vector<Range> ranges;
+std::vector<ByteRange> UnreadableIn(const EditList& edits, std::string_view path) {
+  std::vector<ByteRange> ranges;
   for (const Edit& edit : edits) {
     const auto* write = std::get_if<WriteRange>(&edit);
     if (write == nullptr || !write->over_unreadable || write->path != path) continue;
@@ -343,12 +339,11 @@ std::vector<Range> UnreadableIn(const EditList& edits, std::string_view path) {
   return ranges;
 }
 
-Status PiecesOfRange(const ReadableFile& file, const std::vector<Range>& unreadable,
-                     std::size_t former, const Range& range, const TakePiece& take) {
+Status PiecesOfRange(const ReadableFile& file, const std::vector<ByteRange>& unreadable,
+                     std::size_t former, const ByteRange& range, const TakePiece& take) {
   SavedPiece zeros{former, range.offset, 0, 0, true};
-  const std::uint64_t end = range.offset + range.length;
-  for (std::uint64_t at = range.offset; at < end; at += kPieceBytes) {
-    const std::uint64_t length = std::min<std::uint64_t>(kPieceBytes, end - at);
+  for (std::uint64_t at = range.offset; at < range.end(); at += kPieceBytes) {
+    const std::uint64_t length = std::min<std::uint64_t>(kPieceBytes, range.end() - at);
     ASSIGN_OR_RETURN(const Bytes bytes, ReadToSave(file, unreadable, at, length));
     if (IsZero(bytes)) {
       if (zeros.length == 0) zeros.offset = at;
@@ -394,18 +389,18 @@ Result<std::string> NamesNow(const FileView& view, const std::vector<std::string
 }
 
 Result<Sha256Digest> DigestOf(const FileView& view, std::string_view path,
-                              const std::vector<Range>& ranges) {
+                              const std::vector<ByteRange>& ranges) {
   ASSIGN_OR_RETURN(const auto file, view.Open(path));
   return DigestOf(*file, ranges);
 }
 
-Result<Sha256Digest> DigestOf(const ReadableFile& file, const std::vector<Range>& ranges) {
+Result<Sha256Digest> DigestOf(const ReadableFile& file, const std::vector<ByteRange>& ranges) {
   Sha256Hasher hasher;
-  for (const Range& range : ranges) {
-    const std::uint64_t end = range.offset + range.length;
-    for (std::uint64_t at = range.offset; at < end; at += kHashPiece) {
-      ASSIGN_OR_RETURN(const Bytes bytes,
-                       ReadExactly(file, at, std::min<std::uint64_t>(kHashPiece, end - at)));
+  for (const ByteRange& range : ranges) {
+    for (std::uint64_t at = range.offset; at < range.end(); at += kHashPiece) {
+      ASSIGN_OR_RETURN(
+          const Bytes bytes,
+          ReadExactly(file, at, std::min<std::uint64_t>(kHashPiece, range.end() - at)));
       hasher.Update(bytes);
     }
   }
@@ -462,8 +457,8 @@ Status ForEachPiece(const FileView& data, const JournalPlan& plan, const TakePie
     const Former& former = plan.former[i];
     if (former.saved.empty()) continue;
     ASSIGN_OR_RETURN(const auto file, data.Open(former.path));
-    const std::vector<Range> unreadable = UnreadableIn(plan.edits, former.path);
-    for (const Range& range : former.saved) {
+    const std::vector<ByteRange> unreadable = UnreadableIn(plan.edits, former.path);
+    for (const ByteRange& range : former.saved) {
       RETURN_IF_ERROR(PiecesOfRange(*file, unreadable, i, range, take));
     }
   }

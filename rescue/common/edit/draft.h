@@ -38,8 +38,8 @@ std::uint64_t TailBytes(const Draft& draft);
 
 // The digest of the ranges of a file, as After has it.
 Result<Sha256Digest> DigestOf(const FileView& view, std::string_view path,
-                              const std::vector<Range>& ranges);
-Result<Sha256Digest> DigestOf(const ReadableFile& file, const std::vector<Range>& ranges);
+                              const std::vector<ByteRange>& ranges);
+Result<Sha256Digest> DigestOf(const ReadableFile& file, const std::vector<ByteRange>& ranges);
 
 // Returns the files of the members that the plan touches, at most 1,000 from each directory.
 Result<std::vector<std::string>> FilesOfMembers(const FileView& data, const JournalPlan& plan);

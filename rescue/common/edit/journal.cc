@@ -78,7 +78,7 @@ class PieceCursor {
 
   bool Take(std::uint64_t former, std::uint64_t offset, std::uint64_t length) {
     if (AtEnd() || length == 0 || former != former_) return false;
-    const Range& range = plan_.former[former_].saved[range_];
+    const ByteRange& range = plan_.former[former_].saved[range_];
     if (offset != range.offset + done_ || length > range.length - done_) return false;
     done_ += length;
     if (done_ == range.length) {
@@ -290,14 +290,14 @@ Result<Journal> ReadBack(const NewJournal& place) {
 
 }  // namespace
 
-std::vector<Range> Merged(std::vector<Range> ranges) {
-  std::ranges::sort(ranges, {}, &Range::offset);
-  std::vector<Range> merged;
-  for (const Range& range : ranges) {
+std::vector<ByteRange> Merged(std::vector<ByteRange> ranges) {
+  std::ranges::sort(ranges, {}, &ByteRange::offset);
+  std::vector<ByteRange> merged;
+  for (const ByteRange& range : ranges) {
     if (range.length == 0) continue;
-    if (!merged.empty() && merged.back().offset + merged.back().length >= range.offset) {
-      Range& last = merged.back();
-      last.length = std::max(last.length, range.offset + range.length - last.offset);
+    if (!merged.empty() && merged.back().end() >= range.offset) {
+      ByteRange& last = merged.back();
+      last.length = std::max(last.length, range.end() - last.offset);
     } else {
       merged.push_back(range);
     }
@@ -415,7 +415,7 @@ Result<Journal> WriteJournal(const NewJournal& place, const FileView& data, cons
   };
   auto journal = write();
   if (journal) return journal;
-  if (journal.error().code == "permission" || journal.error().code == "read-only") {
+  if (IsReadOnly(journal.error())) {
     journal.error().hint = Offer(
         "the undo journal needs a directory that this user can write to[: specify one with "
         "<--journal> DIR]");

@@ -63,13 +63,8 @@ struct DiskStep {
   ul32 undoing;  // 0 while applying, 1 while taking back
 };
 
-struct Range {
-  std::uint64_t offset = 0;
-  std::uint64_t length = 0;
-  bool operator==(const Range&) const = default;
-};
 // Sorted, disjoint, not empty, not touching.
-std::vector<Range> Merged(std::vector<Range> ranges);
+std::vector<ByteRange> Merged(std::vector<ByteRange> ranges);
 
 // How an entry looked before the first edit, with what is needed to make it so again.
 struct Former {
@@ -78,7 +73,7 @@ struct Former {
   // Sizes that a regular file can have while the edits are under way.
   std::uint64_t min_size = 0;
   std::uint64_t max_size = 0;
-  std::vector<Range> saved;  // content in the journal: what is overwritten, cut off or removed
+  std::vector<ByteRange> saved;  // content in the journal: what is overwritten, cut off or removed
   bool operator==(const Former&) const = default;
 };
 
@@ -87,7 +82,7 @@ struct After {
   std::string path;
   std::uint64_t size = 0;
   TimeNs modified = 0;
-  std::vector<Range> written;
+  std::vector<ByteRange> written;
   Sha256Digest digest{};  // of the written ranges, one after the other
   bool operator==(const After&) const = default;
 };

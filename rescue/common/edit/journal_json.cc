@@ -162,22 +162,22 @@ Edit EditFrom(const json& value) {
   return edit;
 }
 
-json ToJson(const std::vector<Range>& ranges) {
+json ToJson(const std::vector<ByteRange>& ranges) {
   json list = json::array();
-  for (const Range& range : ranges) list.push_back({range.offset, range.length});
+  for (const ByteRange& range : ranges) list.push_back({range.offset, range.length});
   return list;
 }
 
-std::vector<Range> RangesFrom(const json& value, std::uint64_t size) {
-  std::vector<Range> ranges;
+std::vector<ByteRange> RangesFrom(const json& value, std::uint64_t size) {
+  std::vector<ByteRange> ranges;
   std::uint64_t free_from = 0;
   for (const json& pair : value) {
     Require(pair.at(0).is_number_unsigned() && pair.at(1).is_number_unsigned(), "invalid range");
-    const Range range{pair.at(0).get<std::uint64_t>(), pair.at(1).get<std::uint64_t>()};
+    const ByteRange range{pair.at(0).get<std::uint64_t>(), pair.at(1).get<std::uint64_t>()};
     Require(range.length > 0 && range.offset >= free_from && range.offset < size &&
                 range.length <= size - range.offset,
             "a recorded byte range is empty, out of order or outside its file");
-    free_from = range.offset + range.length;
+    free_from = range.end();
     ranges.push_back(range);
   }
   return ranges;

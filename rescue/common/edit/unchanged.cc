@@ -31,8 +31,8 @@ Status CheckWitness(const FileView& data, const After& witness, const std::strin
   if (witness.written.empty()) return {};
   const auto status = data.Stat(path);
   if (!status && !IsNotFound(status.error())) return Fail(status.error());
-  const Range& last = witness.written.back();
-  if (!status || status->type != FileType::kRegular || status->size < last.offset + last.length) {
+  const ByteRange& last = witness.written.back();
+  if (!status || status->type != FileType::kRegular || status->size < last.end()) {
     return Changed(path, "was removed, replaced or truncated");
   }
   ASSIGN_OR_RETURN(const Sha256Digest digest, DigestOf(data, path, witness.written));

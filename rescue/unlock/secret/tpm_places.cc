@@ -64,13 +64,8 @@ Bytes ReadVariable(const char* path) {
 // Returns the text of the stub's variable, or "" if there is none.
 std::string PartitionNamedByStub() {
   const Bytes content = ReadVariable(kVariable);
-  if (content.size() < kAttributes + 2 * kUuidLength) return {};
-  std::string uuid;
-  for (std::size_t i = 0; i < kUuidLength; ++i) {
-    if (content[kAttributes + 2 * i + 1] != std::byte{0}) return {};
-    uuid += std::to_integer<char>(content[kAttributes + 2 * i]);
-  }
-  return uuid;
+  const auto uuid = Slice(content, kAttributes, 2 * kUuidLength);
+  return uuid ? PlainText(AsText(*uuid)) : "";
 }
 
 // Every TPM takes and gives so much at a time.
