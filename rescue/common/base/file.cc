@@ -98,4 +98,11 @@ bool IsCleanPath(std::string_view path) {
          });
 }
 
+Status CheckPath(std::string_view path) {
+  if (IsCleanPath(path)) return {};
+  return Fail(ErrorKind::kRefused, "bad-path",
+              fmt::format("invalid path {}: it must be a relative path inside the directory",
+                          Printable(path)));
+}
+
 }  // namespace rescue

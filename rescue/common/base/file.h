@@ -153,21 +153,25 @@ class FilePrefix final : public ReadableFile {
   std::uint64_t size_;
 };
 
+// Zeroed memory that begins at a multiple of kAlignment.
+template <std::size_t kAlignment>
+class AlignedBuffer {
+ public:
+  explicit AlignedBuffer(std::size_t size) : blocks_(size / kAlignment + 1), size_(size) {}
+  std::span<std::byte> bytes() { return std::as_writable_bytes(std::span(blocks_)).first(size_); }
+
+ private:
+  struct alignas(kAlignment) Block {
+    std::array<std::byte, kAlignment> bytes;
+  };
+  std::vector<Block> blocks_;
+  std::size_t size_;
+};
+
 // Memory to read a large file into, piece by piece. A large Bytes begins 16 bytes into a page, and
 // some processors (AMD Zen 3) copy there from the page cache at a fifth of their speed: 1 GiB in
 // 0.5 s instead of 0.1.
-class ReadBuffer {
- public:
-  explicit ReadBuffer(std::size_t size) : lines_(size / sizeof(Line) + 1), size_(size) {}
-  std::span<std::byte> bytes() { return std::as_writable_bytes(std::span(lines_)).first(size_); }
-
- private:
-  struct alignas(64) Line {
-    std::array<std::byte, 64> bytes;
-  };
-  std::vector<Line> lines_;
-  std::size_t size_;
-};
+using ReadBuffer = AlignedBuffer<64>;
 
 class FileView {
  public:
@@ -260,5 +264,7 @@ std::string LastName(std::string_view path);
 std::string CleanPath(std::string_view path);
 // True for a path that the interfaces above accept.
 bool IsCleanPath(std::string_view path);
+// Error: kRefused "bad-path" for any other.
+Status CheckPath(std::string_view path);
 
 }  // namespace rescue

@@ -254,11 +254,7 @@ class Overlay final : public FileView {
     std::string base_path;
   };
   Result<Located> Find(std::string_view path) const {
-    if (!IsCleanPath(path)) {
-      return Fail(ErrorKind::kRefused, "bad-path",
-                  fmt::format("invalid path {}: it must be a relative path inside the directory",
-                              Printable(path)));
-    }
+    RETURN_IF_ERROR(CheckPath(path));
     const Node* node = &root_;
     std::string_view rest = path;
     while (!rest.empty()) {

@@ -11,19 +11,7 @@ constexpr std::uint64_t kDirectChunk = kMiB;
 // A cable or a controller can also corrupt a sector on its way.
 constexpr int kCheckAttempts = 3;
 
-// Zeroed memory with the alignment that direct I/O needs.
-class DirectBuffer {
- public:
-  explicit DirectBuffer(std::uint64_t size) : blocks_(size / sizeof(Block) + 1), size_(size) {}
-  std::span<std::byte> bytes() { return std::as_writable_bytes(std::span(blocks_)).first(size_); }
-
- private:
-  struct alignas(4096) Block {
-    std::array<std::byte, 4096> bytes;
-  };
-  std::vector<Block> blocks_;
-  std::uint64_t size_;
-};
+using DirectBuffer = AlignedBuffer<4096>;  // as direct I/O needs it
 
 // Returns the count, or errno.
 std::expected<std::size_t, int> ReadDirectly(int fd, std::uint64_t offset, DirectBuffer& buffer) {
