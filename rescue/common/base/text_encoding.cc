@@ -140,8 +140,8 @@ std::string LowerCase(std::string text) {
 }
 
 std::size_t CharacterSize(char first) {
-  return static_cast<std::size_t>(
-      std::max<std::ptrdiff_t>(utf8::internal::sequence_length(&first), 1));
+  const auto length = utf8::internal::sequence_length(&first);
+  return length == 0 ? 1 : static_cast<std::size_t>(length);
 }
 
 bool ContinuesCharacter(char byte) { return utf8::internal::is_trail(byte); }

@@ -40,10 +40,9 @@ std::string CodeIn(const Answer& answer) {
   const auto document = ParseJson(answer.body);
   // {"error": "invalid_grant"} of a token service, {"error": {"status": "PERMISSION_DENIED"}} of
   // Google.
-  if (!document || !document->is_object() || !document->contains("error")) return {};
-  const nlohmann::json& error = document->at("error");
-  const nlohmann::json status = error.is_object() ? error.value("status", nlohmann::json()) : error;
-  return status.is_string() ? Printable(status.get<std::string>(), 60) : "";
+  if (!document) return {};
+  const bool is_nested = ValueAt(*document, "/error").is_object();
+  return Printable(TextAt(*document, is_nested ? "/error/status" : "/error"), 60);
 }
 
 Result<Answer> LogInAt(Connections& connections, const Request& request) {

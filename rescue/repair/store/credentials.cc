@@ -151,6 +151,13 @@ constexpr UsualFile kUsualFiles[] = {
     {"swift", "OS_CLIENT_SECURE_FILE", ".config/openstack/secure.yaml"},
 };
 
+// A variable; "" when it is not set.
+std::string Environment(const std::string& name) {
+  const char* const value =
+      name.empty() ? nullptr : std::getenv(name.c_str());  // NOLINT(concurrency-mt-unsafe)
+  return value == nullptr ? "" : value;
+}
+
 std::string UpperCase(std::string text) {
   for (char& c : text) {
     if (c >= 'a' && c <= 'z') c = static_cast<char>(c - 'a' + 'A');
@@ -440,12 +447,6 @@ Result<Fields> ReadPodSecret(std::string_view scheme, const std::string& path) {
 }
 
 }  // namespace
-
-std::string Environment(const std::string& name) {
-  const char* const value =
-      name.empty() ? nullptr : std::getenv(name.c_str());  // NOLINT(concurrency-mt-unsafe)
-  return value == nullptr ? "" : value;
-}
 
 Result<std::string> ReadText(const std::string& path, std::string_view hint) {
   ASSIGN_OR_RETURN(const auto bytes, ReadSmallFile(path, kLargestFile));

@@ -9,8 +9,6 @@ namespace rescue::store {
 
 // Of a secret or a CA. Errors: kUsage "not-found", with this hint; those of reading.
 Result<std::string> ReadText(const std::string& path, std::string_view hint = {});
-// A variable; "" when it is not set.
-std::string Environment(const std::string& name);
 
 // A file, or a folder of files, one for each field. A file may be JSON, a Kubernetes Secret as
 // kubectl prints it, a profile of AWS's, OpenStack's clouds.yaml, lines of NAME=VALUE, or the one

@@ -8,10 +8,10 @@
 #include <cctype>
 #include <filesystem>
 #include <fstream>
-#include <nlohmann/json.hpp>
 
 #include "rescue/common/base/file.h"
 #include "rescue/common/base/holders.h"
+#include "rescue/common/base/json.h"
 #include "rescue/common/base/text_encoding.h"
 
 namespace rescue::disk {
@@ -230,8 +230,7 @@ std::string GoogleDeviceName(ByteView identify_namespace) {
   if (identify_namespace.size() <= kVendorDataAt) return {};
   const std::string_view text = AsText(identify_namespace.subspan(kVendorDataAt));
   const auto json = nlohmann::json::parse(text.substr(0, text.find('\0')), nullptr, false);
-  const auto name = json.find("device_name");
-  return name != json.end() && name->is_string() ? DriveText(name->get<std::string>()) : "";
+  return DriveText(TextAt(json, "/device_name"));
 }
 
 // virtio: serial; NVMe: device/serial, wwid; SCSI (Hyper-V's and Xen's too): the page, device/wwid.
