@@ -32,6 +32,7 @@ const bool kHasCrc32c = __builtin_cpu_supports("sse4.2") != 0;
 const bool kHasCrc32c = (::getauxval(AT_HWCAP) & HWCAP_CRC32) != 0;
 #endif
 
+// Abseil's CRC-32C is 3 to 6 times slower on Debian 13, and Debian 12's Abseil has none.
 // The CRC instruction has a latency of three cycles, so three lanes of this size run side by side.
 constexpr std::size_t kLaneBytes = 256;
 

@@ -6,6 +6,7 @@
 
 namespace rescue {
 
+// Boost.URL rejects "10.0.0.1:2380" and "[fe80::1%eth0]", which etcd's configuration may contain.
 Url Url::Of(std::string_view text) {
   Url url;
   if (const std::size_t end = text.find("://"); end != std::string_view::npos) {

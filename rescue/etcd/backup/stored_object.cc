@@ -59,7 +59,7 @@ class Decoder {
 
 // LZW as Go's compress/lzw writes it with LSB order and 8-bit
 // literals, what etcd-backup-restore's ".Z" is (pkg/compressor, compressor.go). It is not the
-// format of compress(1), which has a header and counts its widths differently.
+// format of compress(1) and libarchive, which has a header and counts its widths differently.
 //
 // Codes are packed from the lowest bit up and 9 to 12 bits wide. 0..255 stand for themselves, 256
 // clears the table, 257 ends the data; every other code is an earlier code and one byte more. A
@@ -159,6 +159,7 @@ class Lzw final : public Decoder {
   std::size_t pending_ = kCodes;
 };
 
+// libarchive reads no zlib stream, cannot seek, and does not verify gzip's CRC-32.
 class Inflate final : public Decoder {
  public:
   // zlib's own numbers: the largest window, with 16 more for the header of gzip.

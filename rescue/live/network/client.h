@@ -1,5 +1,6 @@
 // The HTTP/1.1 client (RFC 9112) for object stores and etcd members. It sends one request at a
 // time, reads responses of any size in bounded memory, and never follows a redirect.
+// Debian's libcurl cannot be linked statically; README.md has more reasons against it.
 #pragma once
 
 #include "rescue/live/network/channel.h"

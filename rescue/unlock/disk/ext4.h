@@ -1,5 +1,6 @@
 // ext4's superblock: the first one, and the copies that begin some of its groups. Where the first is
 // damaged, the file system is still read, through a view on which a copy has taken its place.
+// libext2fs would add 261 KiB to the static binary, only to write this one KiB.
 #pragma once
 
 #include "rescue/common/base/base.h"

@@ -1,5 +1,6 @@
 // Decrypts the age format (https://age-encryption.org/v1) for X25519 recipients, so that a secret
 // can cross a console encrypted. Nothing here encrypts: the operator uses the standard tool.
+// We found no library for age, and the agent may not start that tool.
 #pragma once
 
 #include "rescue/common/base/base.h"
