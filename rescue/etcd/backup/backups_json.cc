@@ -11,6 +11,22 @@ json Paths(const std::vector<StoreObject>& objects) {
   return paths;
 }
 
+json ChainJson(const Chain& chain) {
+  json document = {{"full", chain.full.path},
+                   {"deltas", Paths(chain.deltas)},
+                   {"contained", Paths(chain.contained)},
+                   {"beyond_gap", Paths(chain.beyond)},
+                   {"reachable_by_name", chain.reachable},
+                   {"newest_by_name", chain.newest},
+                   {"warnings", chain.warnings},
+                   {"gap", nullptr}};
+  if (chain.gap) {
+    document["gap"] = {
+        {"first", chain.gap->first}, {"last", chain.gap->last}, {"before", chain.gap->before}};
+  }
+  return document;
+}
+
 }  // namespace
 
 std::string TimeText(std::int64_t seconds) {
@@ -61,22 +77,6 @@ json ToJson(const SurveyedObject& found) {
   return document;
 }
 
-json ToJson(const Chain& chain) {
-  json document = {{"full", chain.full.path},
-                   {"deltas", Paths(chain.deltas)},
-                   {"contained", Paths(chain.contained)},
-                   {"beyond_gap", Paths(chain.beyond)},
-                   {"reachable_by_name", chain.reachable},
-                   {"newest_by_name", chain.newest},
-                   {"warnings", chain.warnings},
-                   {"gap", nullptr}};
-  if (chain.gap) {
-    document["gap"] = {
-        {"first", chain.gap->first}, {"last", chain.gap->last}, {"before", chain.gap->before}};
-  }
-  return document;
-}
-
 json ToJson(const StoreSurvey& survey) {
   json document = {{"prefix", survey.store.prefix},
                    {"objects", json::array()},
@@ -84,13 +84,9 @@ json ToJson(const StoreSurvey& survey) {
                    {"reachable_revision", survey.reachable},
                    {"obstacle", nullptr}};
   for (const auto& object : survey.objects) document["objects"].push_back(ToJson(object));
-  if (survey.chain) document["chain"] = ToJson(*survey.chain);
+  if (survey.chain) document["chain"] = ChainJson(*survey.chain);
   if (survey.obstacle) document["obstacle"] = rescue::ToJson(*survey.obstacle);
   return document;
-}
-
-json ToJson(const ForeignFile& foreign) {
-  return {{"path", foreign.path}, {"reason", foreign.reason}};
 }
 
 }  // namespace rescue::backup

@@ -8,9 +8,7 @@ namespace rescue::backup {
 
 nlohmann::json ToJson(const SnapshotFile& snapshot);
 nlohmann::json ToJson(const SurveyedObject& object);
-nlohmann::json ToJson(const Chain& chain);
 nlohmann::json ToJson(const StoreSurvey& survey);
-nlohmann::json ToJson(const ForeignFile& foreign);
 
 // "2026-11-21T09:08:00Z"; the number itself when it is no year of four digits.
 std::string TimeText(std::int64_t seconds);

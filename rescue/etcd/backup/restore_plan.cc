@@ -250,11 +250,6 @@ Status AddCopy(const DataCopy& copy, RestorePlan& restore) {
   return {};
 }
 
-void ExplainBackup(const etcd::PlanOptions& options, etcd::Plan& plan) {
-  plan.database.lists_again = options.bump() > 0 && (options.mark_compacted || options.compact);
-  plan.database.misleads_clients = !plan.database.lists_again;
-}
-
 }  // namespace
 
 Result<std::unique_ptr<ReadableFile>> BackendWithLog::Open(std::string_view path) const {
@@ -352,6 +347,9 @@ Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* 
     RETURN_IF_ERROR(ExplainRestoreLoss(data, old, joined ? &*joined : nullptr, source, restore));
     ChooseBump(source, restore);
     plan.database.revision_after = source.reached() + restore.options.bump();
+    plan.database.lists_again =
+        restore.options.bump() > 0 && (restore.options.mark_compacted || options.compact);
+    plan.database.misleads_clients = !plan.database.lists_again;
   }
   AddDamageOfBackup(source, plan.facts);
   if (source.base.copy) RETURN_IF_ERROR(AddCopy(*source.base.copy, restore));
@@ -376,7 +374,6 @@ Result<RestorePlan> PlanRestoreFrom(const FileView& data, const etcd::Findings* 
   kept = {restore.carries_log ? etcd::Kept::Source::kBackupAndWal : etcd::Kept::Source::kBackup,
           source.base.copy ? source.moment.file : source.base_path, source.deltas.size()};
   if (has_member) kept.old_files = std::get<edit::Rename>(plan.edits.back()).to;
-  if (!restore.carries_log) ExplainBackup(restore.options, plan);
   for (const Prose& line : source.skipped) plan.AddLastingWarning(line);
   for (const std::string& note : source.notes) plan.warnings.push_back(note);
   return restore;

@@ -165,7 +165,7 @@ json ToJson(const BackupListing& listing) {
     document["store"] = backup::ToJson(*listing.survey);
     document["foreign"] = json::array();
     for (const auto& foreign : listing.foreign) {
-      document["foreign"].push_back(backup::ToJson(foreign));
+      document["foreign"].push_back({{"path", foreign.path}, {"reason", foreign.reason}});
     }
     document["foreign_count"] = listing.foreign_count;
   } else {
