@@ -20,8 +20,7 @@ Result<bool> IsPlainLocalFile(const Source& source) {
 
 Status AddDeltas(const Source& source, const ReadableFile& base, etcd::LiveRecordFinder& finder) {
   std::string value;
-  FollowOptions follow;
-  follow.last = source.options.to_revision.value_or(follow.last);
+  FollowOptions follow{.last = source.options.to_revision};
   follow.apply = [&](const Event& event) -> Status {
     const Bytes key = etcd::EncodeRecordKey(RecordOf(event));
     etcd::EncodeRecordValue(RecordOf(event), value);

@@ -66,9 +66,8 @@ class KeyStates {
 
 class Follower {
  public:
-  static Result<Follower> On(const ReadableFile& base) {
+  static Result<Follower> On(const bolt::Database& database) {
     Follower follower;
-    ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(base));
     ASSIGN_OR_RETURN(follower.bounds_, etcd::ReadRevisionBounds(database));
     ASSIGN_OR_RETURN(follower.records_, database.FindBucket(AsBytes(etcd::kKeyBucket)));
     follower.followed_.base_revision = follower.followed_.revision = follower.bounds_.latest;
@@ -76,9 +75,7 @@ class Follower {
   }
 
   // What the base's keys are at.
-  Status LearnKeys(const ReadableFile& base) {
-    if (base.size() > kMostKnown) return {};
-    ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(base));
+  Status LearnKeys(const bolt::Database& database) {
     RETURN_IF_ERROR(etcd::ForEachKeyOutline(database, {}, [&](const etcd::KeyOutline& record) {
       if (!record.key.empty()) {
         const std::uint64_t key = HashOf(AsText(record.key));
@@ -122,11 +119,9 @@ class Follower {
     return true;
   }
 
-  Status LearnLeases(const ReadableFile& base) {
-    ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(base));
+  void LearnLeases(const bolt::Database& database) {
     for (const etcd::Lease& lease : etcd::ReadSmallBuckets(database).leases)
       leases_.insert(lease.id);
-    return {};
   }
 
   void DetachUnknownLease(Event& event) {
@@ -254,17 +249,19 @@ std::string DescribeDetachedKeys(const Followed& followed) {
 Result<Followed> FollowDeltas(const FileView& files, const ReadableFile& base,
                               const std::vector<StoreObject>& deltas, const FollowOptions& options,
                               StoreObject& reading) {
-  ASSIGN_OR_RETURN(Follower follower, Follower::On(base));
-  if (const std::uint64_t held = follower.followed().base_revision; held > options.last) {
+  ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(base));
+  ASSIGN_OR_RETURN(Follower follower, Follower::On(database));
+  const std::uint64_t last = options.last.value_or(~std::uint64_t{0});
+  if (const std::uint64_t held = follower.followed().base_revision; held > last) {
     return Fail(
         ErrorKind::kUsage, "revision-in-full",
         fmt::format("cannot restore to revision {}: the full snapshot {} is already at revision {}",
-                    options.last, LastName(reading.path), held),
+                    last, LastName(reading.path), held),
         Offer("choose an older full snapshot[, or use <--to-revision> {}]", held));
   }
   if (!deltas.empty()) {
-    RETURN_IF_ERROR(follower.LearnKeys(base));
-    RETURN_IF_ERROR(follower.LearnLeases(base));
+    if (base.size() <= kMostKnown) RETURN_IF_ERROR(follower.LearnKeys(database));
+    follower.LearnLeases(database);
   }
   const auto later = FirstOfLater(deltas);
   for (std::size_t i = 0; i < deltas.size(); ++i) {
@@ -273,7 +270,7 @@ Result<Followed> FollowDeltas(const FileView& files, const ReadableFile& base,
     follower.Begin(delta, later[i]);
     const auto take = [&](Event event) -> Status {
       // Read all the same: the digest comes last.
-      if (event.main > options.last) return {};
+      if (event.main > last) return {};
       ASSIGN_OR_RETURN(const bool is_new, follower.Take(event));
       if (is_new && !options.keeps_unknown_leases) follower.DetachUnknownLease(event);
       return is_new && options.apply ? options.apply(event) : Status();

@@ -30,7 +30,7 @@ struct Followed {
 std::string DescribeDetachedKeys(const Followed& followed);
 
 struct FollowOptions {
-  std::uint64_t last = ~std::uint64_t{0};  // what comes later is read, and not applied
+  std::optional<std::uint64_t> last = {};  // what comes later is read, and not applied
   // etcd panics if a put keeps a lease that does not exist, so a key is normally detached from it.
   bool keeps_unknown_leases = false;
   // New changes, in the order of revisions.

@@ -104,16 +104,10 @@ Status RestoreBuilder::Build(FileSystem& data, const edit::BuildDirectory& edit)
 // What CopyBase and ApplyDeltas prove, for a backup that is not copied.
 Status RestoreBuilder::VerifyInPlace(const Source& source, StoreObject& reading) {
   ASSIGN_OR_RETURN(const auto base, OpenPlainBase(source));
-  JudgeOptions options;
-  options.progress = [&](std::uint64_t done, std::uint64_t total) {
-    if (progress_) progress_(LastName(source.base_path), done, total);
-  };
-  ASSIGN_OR_RETURN(const SnapshotFile judged, JudgeSnapshot(*base, options));
-  RETURN_IF_ERROR(AcceptBase(source, judged));
+  ASSIGN_OR_RETURN(const SnapshotFile judged, VerifyBase(source, *base, progress_));
   built_.digest_matches = judged.verdict == Verdict::kTrailerMatches;
   if (!judged.encryption.empty()) built_.notes.push_back(DescribeEncryption(judged.encryption));
-  FollowOptions follow;
-  follow.last = source.options.to_revision.value_or(follow.last);
+  const FollowOptions follow{.last = source.options.to_revision};
   ASSIGN_OR_RETURN(static_cast<Followed&>(built_),
                    FollowDeltas(*source.files, *base, {}, follow, reading));
   if (!plan_.carries_log && built_.revision < source.target) {
@@ -151,8 +145,7 @@ Status RestoreBuilder::CopyBase(const Source& source, FileSystem& data,
   if (!built_.digest_matches) {
     // It says itself what it is worth; this reads it once more.
     ASSIGN_OR_RETURN(const auto plain, OpenPlainBase(source));
-    ASSIGN_OR_RETURN(const SnapshotFile judged, source.base.Judge(*plain));
-    RETURN_IF_ERROR(AcceptBase(source, judged));
+    ASSIGN_OR_RETURN(const SnapshotFile judged, VerifyBase(source, *plain));
     if (judged.verdict == Verdict::kTrailerMatches) {
       return Fail(ErrorKind::kOther, "io", "the copy of the backup differs from the original",
                   "check the kernel log for disk errors, then try again");
@@ -170,9 +163,8 @@ Status RestoreBuilder::ApplyDeltas(const Source& source, FileSystem& data,
   ASSIGN_OR_RETURN(KeyspaceWriter writer, KeyspaceWriter::Open(data, backend));
   ASSIGN_OR_RETURN(const auto base, data.Open(backend));
   etcd::KeyIndexBuilder events;
-  FollowOptions follow;
-  follow.last = source.options.to_revision.value_or(follow.last);
-  follow.progress = ProgressOf(source, progress_);
+  FollowOptions follow{.last = source.options.to_revision,
+                       .progress = ProgressOf(source, progress_)};
   follow.apply = [&](const Event& event) {
     events.Add(event.key, event.main, StateAfter(event));
     return writer.Apply(event);

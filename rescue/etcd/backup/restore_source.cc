@@ -152,12 +152,7 @@ Result<Verified> VerifyAll(const Source& source, const SourceProgress& progress,
   verified.source = std::make_shared<const Source>(source);
   verified.notes = source.avoided;
   ASSIGN_OR_RETURN(const auto plain, OpenPlainBase(source));
-  JudgeOptions options;
-  options.progress = [&](std::uint64_t done, std::uint64_t total) {
-    if (progress) progress(LastName(source.base_path), done, total);
-  };
-  ASSIGN_OR_RETURN(verified.base, source.base.Judge(*plain, options));
-  RETURN_IF_ERROR(AcceptBase(source, verified.base));
+  ASSIGN_OR_RETURN(verified.base, VerifyBase(source, *plain, progress));
   verified.node = SignsOfOrigin(*plain);
   if (const auto& copy = source.base.copy) {
     verified.restored = copy->findings;
@@ -165,9 +160,8 @@ Result<Verified> VerifyAll(const Source& source, const SourceProgress& progress,
     return verified;
   }
   ASSIGN_OR_RETURN(verified.restored.backend, etcd::ReadBackend(*plain, source.base_path));
-  FollowOptions follow;
-  follow.last = source.options.to_revision.value_or(follow.last);
-  follow.progress = ProgressOf(source, progress);
+  const FollowOptions follow{.last = source.options.to_revision,
+                             .progress = ProgressOf(source, progress)};
   ASSIGN_OR_RETURN(static_cast<Followed&>(verified),
                    FollowDeltas(*source.files, *plain, source.deltas, follow, reading));
   if (verified.revision < source.target) return Unreached(source, verified.revision);
@@ -305,6 +299,16 @@ std::function<void(const StoreObject&, std::uint64_t)> ProgressOf(const Source& 
 
 Status AcceptBase(const Source& source, const SnapshotFile& judged) {
   return Accept(judged, {source.options.accept_hash_mismatch, source.in_store}, source.base_path);
+}
+
+Result<SnapshotFile> VerifyBase(const Source& source, const ReadableFile& plain,
+                                const SourceProgress& progress) {
+  const auto report = [&](std::uint64_t done, std::uint64_t total) {
+    if (progress) progress(LastName(source.base_path), done, total);
+  };
+  ASSIGN_OR_RETURN(SnapshotFile judged, source.base.Judge(plain, {.progress = report}));
+  RETURN_IF_ERROR(AcceptBase(source, judged));
+  return judged;
 }
 
 std::unexpected<Error> Unreached(const Source& source, std::uint64_t revision) {

@@ -114,6 +114,10 @@ bool PutLatestFirst(std::vector<Source>& backups);
 using SourceProgress =
     std::function<void(std::string_view object, std::uint64_t done, std::uint64_t total)>;
 
+// Reads all of `plain`, which is the base, and fails unless AcceptBase takes it.
+Result<SnapshotFile> VerifyBase(const Source& source, const ReadableFile& plain,
+                                const SourceProgress& progress = {});
+
 // For the deltas of a source; both must outlive it.
 std::function<void(const StoreObject&, std::uint64_t)> ProgressOf(const Source& source,
                                                                   const SourceProgress& progress);

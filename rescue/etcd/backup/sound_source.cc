@@ -15,9 +15,10 @@ namespace {
 Result<Source> VerifyChecksum(const Source& source, StoreObject& /*reading*/) {
   ASSIGN_OR_RETURN(const auto file, OpenPlainBase(source));
   Activity activity("verifying the snapshot", file->size());
-  const auto progress = [&](std::uint64_t done, std::uint64_t) { activity.Reach(done); };
-  ASSIGN_OR_RETURN(const SnapshotFile judged, source.base.Judge(*file, {.progress = progress}));
-  RETURN_IF_ERROR(AcceptBase(source, judged));
+  const auto progress = [&](std::string_view, std::uint64_t done, std::uint64_t) {
+    activity.Reach(done);
+  };
+  RETURN_IF_ERROR(VerifyBase(source, *file, progress));
   return source;
 }
 
