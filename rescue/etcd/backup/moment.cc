@@ -1,7 +1,6 @@
 #include "rescue/etcd/backup/moment.h"
 
 #include <cctype>
-#include <cstdlib>
 #include <ctime>
 
 namespace rescue::backup {
@@ -31,9 +30,7 @@ std::optional<int> TakeNumber(std::string_view text, std::size_t& at, std::size_
   const std::string_view number = text.substr(std::min(at, text.size()), digits);
   if (number.size() < digits || !std::ranges::all_of(number, IsDigit)) return std::nullopt;
   at += digits;
-  int value = 0;
-  for (const char digit : number) value = 10 * value + (digit - '0');
-  return value;
+  return ParseInteger<int>(number);
 }
 
 struct Date {
@@ -85,7 +82,7 @@ std::optional<std::int64_t> FindTime(std::string_view path) {
     constexpr std::size_t kUnixDigits = 10;
     const std::size_t end = std::min(path.find_first_not_of("0123456789", at), path.size());
     if (end - at == kUnixDigits && path[at] == '1') {
-      time = std::strtoll(std::string(path.substr(at, kUnixDigits)).c_str(), nullptr, 10);
+      time = ParseInteger<std::int64_t>(path.substr(at, kUnixDigits));
       continue;
     }
     std::size_t next = at;

@@ -193,10 +193,7 @@ Status RestoreBuilder::RemoveGaps(FileSystem& data, const std::string& backend) 
   ASSIGN_OR_RETURN(const auto file, data.Open(backend));
   ASSIGN_OR_RETURN(const auto gaps, etcd::PlanGapRemoval(*file, backend));
   RETURN_IF_ERROR(etcd::NeedRemovableGaps(gaps));
-  for (const edit::Edit& edit : gaps.edits) {
-    const auto& write = std::get<edit::WriteRange>(edit);
-    RETURN_IF_ERROR(data.WriteAt(backend, write.offset, write.bytes));
-  }
+  for (const edit::Edit& edit : gaps.edits) RETURN_IF_ERROR(edit::Perform(data, edit));
   if (gaps.revision != 0) built_.notes.push_back(etcd::DescribeGapRemoval(gaps));
   return {};
 }

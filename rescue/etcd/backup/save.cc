@@ -23,8 +23,7 @@ namespace fs = std::filesystem;
 constexpr std::uint64_t kSavedAtOnce = kMiB;
 
 void NoteTail(const etcd::Findings& findings, SavedSnapshot& saved) {
-  saved.revision =
-      std::max({std::uint64_t{1}, findings.backend->latest.main, findings.backend->compacted});
+  saved.revision = findings.backend->revision();
   saved.log_known = findings.log.has_value();
   if (!saved.log_known || findings.tail.entries == 0) return;
   saved.entries = findings.tail.entries;

@@ -35,8 +35,7 @@ Result<etcd::HeldRecords> ReadDeltaRecords(const Source& source, std::uint64_t a
 Result<WalReach> MeasureWalReach(const FileView& both, const etcd::Findings& joined,
                                  std::uint64_t through, const Source& source) {
   const etcd::Backend& base = *joined.backend;
-  WalReach reach{std::max({base.latest.main, base.compacted, std::uint64_t{1}}),
-                 joined.ConsistentIndex()};
+  WalReach reach{base.revision(), joined.ConsistentIndex()};
   if (reach.revision >= source.target) return reach;
 
   const std::uint64_t last = std::min(source.target, reach.revision + joined.tail.may_write);

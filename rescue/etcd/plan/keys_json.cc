@@ -60,36 +60,32 @@ Bytes PackNames(const KeyIndex& index, KeyVersions newest_first, std::size_t lim
     const std::string_view name = write.is_heartbeat ? "" : index.NameOf(write.key);
     if (name.empty() || name.size() > UINT16_MAX || !seen.insert(write.key).second) continue;
     if (packed.size() + name.size() > limit) break;
-    const ul16 length(static_cast<std::uint16_t>(name.size()));
-    std::ranges::copy(BytesOf(length), std::back_inserter(packed));
-    std::ranges::copy(AsBytes(name), std::back_inserter(packed));
+    Append(packed, BytesOf(ul16(static_cast<std::uint16_t>(name.size()))));
+    Append(packed, AsBytes(name));
   }
   return packed;
 }
 
 bool UnpackNames(ByteView packed, KeyNames& names) {
-  while (packed.size() >= sizeof(ul16)) {
-    ul16 length;
-    std::memcpy(&length, packed.data(), sizeof(length));
-    const auto name = Slice(packed, sizeof(length), length);
+  ByteReader reader(packed);
+  while (const auto length = reader.Read<ul16>()) {
+    const auto name = reader.Take(*length);
     if (!name) return false;
     names.Add(HashOfKey(AsText(*name)), AsText(*name));
-    packed = packed.subspan(sizeof(length) + name->size());
   }
   names.Sort();
-  return packed.empty();
+  return reader.left() == 0;
 }
 
 bool UnpackWrites(ByteView packed, KeyIndex& index) {
-  for (; packed.size() >= sizeof(StoredVersion); packed = packed.subspan(sizeof(StoredVersion))) {
-    StoredVersion stored;
-    std::memcpy(&stored, packed.data(), sizeof(stored));
-    const KeyVersion write = FromStored(stored);
+  ByteReader reader(packed);
+  while (const auto stored = reader.Read<StoredVersion>()) {
+    const KeyVersion write = FromStored(*stored);
     if (write.group >= index.groups.size()) return false;
     index.shards[KeyIndex::ShardOf(write.key)].push_back(write);
   }
   for (std::vector<KeyVersion>& shard : index.shards) std::ranges::sort(shard, ComesBefore);
-  return packed.empty();
+  return reader.left() == 0;
 }
 
 json KeySetJson(const KeySet& keys) {
@@ -132,8 +128,7 @@ json KeysToJson(const KeyIndex& index, std::size_t bytes) {
       groups.push_back(group.resource + "/" + group.place);
       group_bytes += groups.back().dump().size() + kIndentedLine;
     }
-    const StoredVersion stored = ToStored(write, number->second);
-    std::ranges::copy(BytesOf(stored), std::back_inserter(packed));
+    Append(packed, BytesOf(ToStored(write, number->second)));
   }
   json document = {{"groups", std::move(groups)},
                    {"writes", ToBase64(packed)},
