@@ -76,9 +76,7 @@ Status BuildCompactedDatabase(const FileView& source, const bolt::CommitPlan& co
   const std::string path(etcd::kBackendPath);
   ASSIGN_OR_RETURN(const auto file, (etcd::EditedDatabase{source, path, commit.edits}.Open()));
   ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(*file));
-  ASSIGN_OR_RETURN(etcd::LiveRecords live, etcd::FindLiveRecords(database));
-  RETURN_IF_ERROR(etcd::SummarizeCompaction(
-      database, std::make_shared<const etcd::LiveRecords>(std::move(live)), summary));
+  RETURN_IF_ERROR(etcd::SummarizeCompaction(database, /*live=*/nullptr, summary));
   ASSIGN_OR_RETURN(const std::uint64_t free, member.FreeSpace());
   if (summary.size_after > free) {
     return Fail(ErrorKind::kRefused, "no-space",

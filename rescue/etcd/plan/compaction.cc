@@ -133,7 +133,6 @@ Result<CompactionTail> BeginCompaction(const FileView& data, const Findings& fin
     summary.size_before = findings.backend->meta.high_water_mark * findings.backend->meta.page_size;
     summary.wal_bytes = tail.write_bytes;
     summary.rejected_writes = tail.rejected;
-    summary.keeps_alarm_until_start = tail.needs_alarm;
   }
   plan.wal.replaced_entries = tail.replaced;
   plan.wal.rejected_requests = tail.rejected;
@@ -159,6 +158,10 @@ void AddCompactionMarks(Plan& plan, bolt::TransactionRequest& request) {
 
 Status SummarizeCompaction(const bolt::Database& database, std::shared_ptr<const LiveRecords> live,
                            CompactionSummary& summary) {
+  if (!live) {
+    ASSIGN_OR_RETURN(LiveRecords found, FindLiveRecords(database));
+    live = std::make_shared<const LiveRecords>(std::move(found));
+  }
   ASSIGN_OR_RETURN(summary.size_after, CompactedSize(database, *live));
   summary.largest = LargestLivePrefix(live->prefixes);
   summary.live = std::move(live);
@@ -177,17 +180,12 @@ Result<DatabaseEdits> PlanDatabase(const FileView& data, const Findings& finding
   ASSIGN_OR_RETURN(const auto file,
                    (EditedDatabase{data, findings.backend_path, commit.edits}.Open()));
   ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(*file));
-  std::shared_ptr<const LiveRecords> live = options.live_records;
-  if (!live) {
-    ASSIGN_OR_RETURN(LiveRecords found, FindLiveRecords(database));
-    live = std::make_shared<const LiveRecords>(std::move(found));
-  }
   CompactionSummary& summary = *plan.database.compaction;
-  RETURN_IF_ERROR(SummarizeCompaction(database, live, summary));
+  RETURN_IF_ERROR(SummarizeCompaction(database, options.live_records, summary));
   edit::EditList changes = findings.amends;
   std::ranges::copy(commit.edits, std::back_inserter(changes));
   const bool has_bad_sectors = findings.check && !findings.check->unreadable_free.empty();
-  if (changes.empty() && !has_bad_sectors && live->kept.size() == live->records &&
+  if (changes.empty() && !has_bad_sectors && summary.live->kept.size() == summary.live->records &&
       summary.size_after >= summary.size_before) {
     summary.size_after = summary.size_before;
     return DatabaseEdits();

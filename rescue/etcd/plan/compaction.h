@@ -41,7 +41,7 @@ Result<DatabaseEdits> PlanDatabase(const FileView& data, const Findings& finding
 // Adds the .snap file that etcd starts from to DatabaseEdits::new_directory.
 Status KeepNewestSnap(const FileView& data, const Findings& findings, DatabaseEdits& database);
 
-// Fills in the sizes and the largest prefix.
+// Fills in the sizes, the largest prefix and the live records, which it finds if `live` is null.
 Status SummarizeCompaction(const bolt::Database& database, std::shared_ptr<const LiveRecords> live,
                            CompactionSummary& summary);
 

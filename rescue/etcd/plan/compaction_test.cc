@@ -70,6 +70,12 @@ struct MemberToCompact : rescue::testing::Unpacked {
       RealFileSystem::OpenRoot(directory.path().string()).value();
 };
 
+bool KeepsAlarmUntilStart(const Plan& plan) {
+  return std::ranges::any_of(plan.warnings, [](const Prose& warning) {
+    return warning.text().starts_with("the alarm stays set until etcd starts");
+  });
+}
+
 TEST_CASE("ACompactionKeepsEveryKeyAndIsUndone") {
   const auto [name, strategy] = GENERATE(table<std::string, Strategy>(
       {{"3423-leader-snap", Strategy::kForceNewCluster}, {"3614-learner", Strategy::kRestore}}));
@@ -110,7 +116,7 @@ TEST_CASE("ACompactionEmptiesOnlyWhatTheAlarmRejected") {
         {WithField(kAuthEnableField, ""), WithField(kDeleteRangeField, WithField(1, "key"))});
   }
   const Plan plan = member.PlanCompaction();
-  CHECK(plan.database.compaction->keeps_alarm_until_start);
+  CHECK(KeepsAlarmUntilStart(plan));
   CHECK(plan.wal.replaced_entries == Replaced{{first + 2, {}}});
 }
 
@@ -129,7 +135,7 @@ TEST_CASE("ACompactionClearsOnlyTheAlarmsThatTheWalLeavesSet") {
   // Under the alarm, this deletion could have skipped the permissions.
   member.AppendToWal(
       {WithField(kAuthEnableField, ""), WithField(kDeleteRangeField, WithField(1, "key"))});
-  CHECK_FALSE(member.PlanCompaction().database.compaction->keeps_alarm_until_start);
+  CHECK_FALSE(KeepsAlarmUntilStart(member.PlanCompaction()));
 }
 
 TEST_CASE("ClearingAlarmsEmptiesWhatNoSpaceRejected") {

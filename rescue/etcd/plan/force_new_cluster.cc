@@ -192,8 +192,7 @@ Result<bolt::TransactionRequest> ChangeBackend(const FileView& data, const Findi
 // etcd 3.4 and 3.5 trust the member list in the v2 store, and 3.6 the one in the database. If the
 // two differ, an upgrade brings back removed members or demotes a voter. A configuration change
 // cannot correct that, because etcd checks it against the v2 store.
-void AddMembershipFix(const BootState& state, const Plan& plan, bolt::TransactionRequest& request,
-                      std::vector<Prose>& warnings) {
+void AddMembershipFix(const BootState& state, Plan& plan, bolt::TransactionRequest& request) {
   if (state.rule != BootRule::kStoreV2) return;
   const auto set = [&](std::string_view bucket, std::uint64_t id,
                        std::optional<std::string_view> value) {
@@ -207,7 +206,7 @@ void AddMembershipFix(const BootState& state, const Plan& plan, bolt::Transactio
     strangers.push_back(Hex16(id));
   }
   if (!strangers.empty()) {
-    warnings.push_back(fmt::format(
+    plan.warnings.push_back(fmt::format(
         "the database still lists members that are not in the cluster; the plan removes them: {}",
         fmt::join(strangers, ", ")));
   }
@@ -219,7 +218,7 @@ void AddMembershipFix(const BootState& state, const Plan& plan, bolt::Transactio
   if (own == state.backend_store.members.end() || own->second.is_learner != trusted.is_learner ||
       own->second.peer_urls != trusted.peer_urls) {
     set("members", plan.cluster.survivor.id, raftlog::WriteMemberJson(plan.cluster.survivor));
-    warnings.emplace_back(
+    plan.warnings.emplace_back(
         "the survivor's member record in the database is outdated; the plan corrects it");
   }
 }
@@ -294,8 +293,7 @@ Result<NewSnapshot> SnapshotAtBackend(const Findings& findings) {
 Status AddSnapFile(const FileView& data, const Findings& findings, const NewSnapshot& snapshot,
                    Plan& plan) {
   edit::EditList& edits = plan.edits;
-  const std::string path = JoinPath(
-      kSnapDirectory, raftlog::FormatSnapName({snapshot.metadata.term, snapshot.metadata.index}));
+  const std::string path = snapshot.path();
   ASSIGN_OR_RETURN(const bool taken, Exists(data, path));
   // A file with that name must be unreadable. etcd renames such files in the same way.
   if (taken && !plan.compacts_database()) edits.push_back(edit::Rename{path, path + ".broken"});
@@ -304,8 +302,7 @@ Status AddSnapFile(const FileView& data, const Findings& findings, const NewSnap
   for (const auto& snap : findings.snaps) others.push_back(raftlog::FormatSnapName(snap.name));
   ASSIGN_OR_RETURN(auto attributes,
                    AttributesLike(data, kSnapDirectory, others, findings.backend_path, 0644));
-  edits.push_back(edit::CreateFile{path, raftlog::EncodeSnapFile(snapshot.metadata, snapshot.store),
-                                   std::move(attributes)});
+  edits.push_back(edit::CreateFile{path, snapshot.Encode(), std::move(attributes)});
   return {};
 }
 
@@ -391,7 +388,7 @@ Result<Plan> PlanForceNewCluster(const FileView& data, const Findings& findings,
   ASSIGN_OR_RETURN(const auto tail, BeginCompaction(data, findings, options, through, plan));
   ASSIGN_OR_RETURN(auto request, ChangeBackend(data, findings, options, tail, plan));
   ASSIGN_OR_RETURN(const bool adds_snapshot, JoinerNeedsSnapshot(data, findings, state, request));
-  AddMembershipFix(state, plan, request, plan.warnings);
+  AddMembershipFix(state, plan, request);
   ASSIGN_OR_RETURN(const auto commit, PlanBackend(data, findings, request, plan));
   ASSIGN_OR_RETURN(auto database, PlanDatabase(data, findings, options, commit, plan));
 

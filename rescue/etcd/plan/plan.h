@@ -117,8 +117,7 @@ struct CompactionSummary {
   std::uint64_t quota = 0;            // filled in by the caller, who knows the node
   bool is_quota_known = false;        // otherwise `quota` is etcd's default
   std::uint64_t rejected_writes = 0;  // that are only in the WAL
-  bool keeps_alarm_until_start = false;  // CompactionTail::needs_alarm
-  std::optional<PrefixUsage> largest;    // by live data
+  std::optional<PrefixUsage> largest;  // by live data
   std::string old_files;  // the directory that keeps the old database; empty if none is replaced
   std::shared_ptr<const LiveRecords> live;
 

@@ -48,6 +48,11 @@ Result<bolt::CommitPlan> PlanBackend(const FileView& data, const Findings& findi
 struct NewSnapshot {
   raftlog::SnapshotMetadata metadata;
   raftlog::StoreMembership store;
+
+  std::string path() const {
+    return JoinPath(kSnapDirectory, raftlog::FormatSnapName({metadata.term, metadata.index}));
+  }
+  Bytes Encode() const { return raftlog::EncodeSnapFile(metadata, store); }
 };
 // The log record that vouches for it; with the configuration since 3.5.
 raftlog::SnapshotMark MarkFor(const NewSnapshot& snapshot, const Findings& findings);

@@ -70,8 +70,7 @@ Result<Emptied> PlanEmpty(const FileView& data, const Findings& findings) {
       edit::CreateFile{std::string(kBackendPath), EmptyBackend(page_size), std::move(file)});
   ASSIGN_OR_RETURN(auto marks, raftlog::PlanVoidMarks(data, *findings.log));
   std::ranges::move(marks, std::back_inserter(emptied.edits));
-  ASSIGN_OR_RETURN(auto entries, PlanReplayableEntries(data, findings));
-  std::ranges::move(entries, std::back_inserter(emptied.edits));
+  RETURN_IF_ERROR(AddReplayableEntries(data, findings, emptied.edits));
   return emptied;
 }
 
@@ -235,8 +234,7 @@ Result<Plan> PlanRebuild(const FileView& data, const Findings& findings, const P
   }
   ReplayedKeys replayed;
   if (!options.keys_read_first.empty()) {
-    ASSIGN_OR_RETURN(replayed,
-                     ReplayKeysBelow(*fresh, unapplied, options.keys_read_first, UseBackup()));
+    ASSIGN_OR_RETURN(replayed, ReplayKeysBelow(*fresh, unapplied, options.keys_read_first));
   }
   // A WAL that is too long to be renumbered gets no bump by default.
   if (founding == 0 && !options.bump_revision && !options.mark_compacted) options.bump_revision = 0;

@@ -118,9 +118,8 @@ Result<std::string> CheckRevisions(const FileView& data, const Findings& finding
 
 // After a downgrade, the WAL still sets the newer version first, at which the older etcd exits. So
 // does the start of an earlier downgrade. Those entries now set the cluster's final version.
-Result<edit::EditList> PlanOneVersion(const FileView& data, const Findings& findings) {
-  edit::EditList edits;
-  if (!findings.log_was_downgraded) return edits;
+Status SetOneVersion(const FileView& data, const Findings& findings, edit::EditList& edits) {
+  if (!findings.log_was_downgraded) return {};
   const raftlog::Log& log = *findings.log;
   const std::string& version = findings.log_cluster_version;
   const std::size_t shortest = EncodeClusterVersion(version, raftlog::kFreeBytes).size();
@@ -137,15 +136,14 @@ Result<edit::EditList> PlanOneVersion(const FileView& data, const Findings& find
     ASSIGN_OR_RETURN(edits.emplace_back(),
                      PlanOtherData(data, log, ref, EncodeClusterVersion(version, spare)));
   }
-  return edits;
+  return {};
 }
 
 // etcd 3.5 and earlier publish members and the cluster version as v2 requests. etcd 3.7.0 to 3.7.3
 // panic on every v2 request, and later releases drop them. A cluster that has reached version 3.6
 // has published both again in the v3 format, and has no v2 keys.
-Result<edit::EditList> PlanWithoutV2Requests(const FileView& data, const Findings& findings) {
-  edit::EditList edits;
-  if (MinorOf(findings.log_cluster_version) < 3006) return edits;
+Status ReplaceV2Requests(const FileView& data, const Findings& findings, edit::EditList& edits) {
+  if (MinorOf(findings.log_cluster_version) < 3006) return {};
   const raftlog::Log& log = *findings.log;
   raftlog::EntryReader reader(data, log);
   for (const raftlog::EntryRef& entry : log.entries) {
@@ -163,7 +161,7 @@ Result<edit::EditList> PlanWithoutV2Requests(const FileView& data, const Finding
     ASSIGN_OR_RETURN(edits.emplace_back(),
                      raftlog::PlanOtherData(data, log, entry, *std::move(replacement)));
   }
-  return edits;
+  return {};
 }
 
 }  // namespace
@@ -210,11 +208,9 @@ Result<std::string> NeedWholeWal(const FileView& data, const Findings& findings)
   return is_complete ? std::string() : CheckRevisions(data, findings);
 }
 
-Result<edit::EditList> PlanReplayableEntries(const FileView& data, const Findings& findings) {
-  ASSIGN_OR_RETURN(edit::EditList edits, PlanOneVersion(data, findings));
-  ASSIGN_OR_RETURN(edit::EditList without_v2, PlanWithoutV2Requests(data, findings));
-  std::ranges::move(without_v2, std::back_inserter(edits));
-  return edits;
+Status AddReplayableEntries(const FileView& data, const Findings& findings, edit::EditList& edits) {
+  RETURN_IF_ERROR(SetOneVersion(data, findings, edits));
+  return ReplaceV2Requests(data, findings, edits);
 }
 
 }  // namespace rescue::etcd

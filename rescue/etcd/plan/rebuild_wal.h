@@ -17,6 +17,6 @@ bool WasRescuedBefore(const Findings& findings);
 Result<std::string> NeedWholeWal(const FileView& data, const Findings& findings);
 
 // Overwrites the entries on which the cluster's present version of etcd would exit.
-Result<edit::EditList> PlanReplayableEntries(const FileView& data, const Findings& findings);
+Status AddReplayableEntries(const FileView& data, const Findings& findings, edit::EditList& edits);
 
 }  // namespace rescue::etcd

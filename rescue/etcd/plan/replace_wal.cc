@@ -16,6 +16,8 @@ constexpr std::string_view kFirstSegment = "0000000000000000-0000000000000000.wa
 constexpr std::size_t kMostSnaps = 100;     // etcd itself keeps five (--max-snapshots)
 constexpr std::uint64_t kGuardSize = 4096;  // what is left of it while there is no room
 
+std::string FirstLogPath() { return JoinPath(kLogDirectory, kFirstSegment); }
+
 struct OldFiles {
   std::vector<std::string> segments;  // names in the log's directory
   std::vector<std::string> snaps;     // names in member/snap
@@ -56,14 +58,7 @@ class Swap {
   using NewLog = std::variant<Bytes, edit::BuildDirectory>;
   Swap(const FileView& data, const Findings& findings, const OldFiles& old,
        const NewSnapshot& snapshot, NewLog log)
-      : data_(data),
-        findings_(findings),
-        old_(old),
-        log_path_(JoinPath(kLogDirectory, kFirstSegment)),
-        log_(std::move(log)),
-        snap_path_(JoinPath(kSnapDirectory, raftlog::FormatSnapName({snapshot.metadata.term,
-                                                                     snapshot.metadata.index}))),
-        snap_(raftlog::EncodeSnapFile(snapshot.metadata, snapshot.store)) {}
+      : data_(data), findings_(findings), old_(old), snapshot_(snapshot), log_(std::move(log)) {}
 
   Result<edit::EditList> KeepOldFiles(const DatabaseEdits& database) {
     // A compaction replaces member/snap as a whole, so nothing in it moves. Its database is built
@@ -72,7 +67,8 @@ class Swap {
     edit::EditList edits;
     if (!in_place) {
       edits = database.prepare;
-      RETURN_IF_ERROR(CreateSnap(JoinPath(database.new_directory, LastName(snap_path_)), edits));
+      RETURN_IF_ERROR(
+          CreateSnap(JoinPath(database.new_directory, LastName(snapshot_.path())), edits));
     }
     // What belongs together has one name.
     ASSIGN_OR_RETURN(const std::string aside,
@@ -102,7 +98,7 @@ class Swap {
     if (in_place) {
       // 5. Old .snap files leave; the new one gets its name.
       for (const auto& name : old_.snaps) MoveAside(kSnapDirectory, snap_aside, name, edits);
-      edits.push_back(edit::Rename{JoinPath(snap_aside, kFresh), snap_path_});
+      edits.push_back(edit::Rename{JoinPath(snap_aside, kFresh), snapshot_.path()});
       // 6. The meta page: from here on the backend's new state counts.
       AddWrites(database.commit, edits);
     } else {
@@ -114,7 +110,7 @@ class Swap {
       AddExchange(build->path, JoinPath("member", "wal." + aside), edits);
       return edits;
     }
-    edits.push_back(edit::Rename{JoinPath(log_aside, kFresh), log_path_});
+    edits.push_back(edit::Rename{JoinPath(log_aside, kFresh), FirstLogPath()});
     if (!old_.segments.empty()) {
       edits.push_back(edit::Rename{Guard(), JoinPath(log_aside, old_.segments.back())});
     }
@@ -138,8 +134,8 @@ class Swap {
       RETURN_IF_ERROR(AddNewDirectory(data_, std::string(kLogDirectory), kSnapDirectory, edits));
     }
     AddWrites(commit.pages(), edits);
-    RETURN_IF_ERROR(CreateLog(log_path_, edits));
-    RETURN_IF_ERROR(CreateSnap(snap_path_, edits));
+    RETURN_IF_ERROR(CreateLog(FirstLogPath(), edits));
+    RETURN_IF_ERROR(CreateSnap(snapshot_.path(), edits));
     AddWrites(commit.meta_page(), edits);
     // Not cut first: after the new log, etcd would take an empty guard for its next segment.
     if (guarded) edits.push_back(edit::Remove{Guard()});
@@ -206,7 +202,7 @@ class Swap {
   Status CreateSnap(const std::string& path, edit::EditList& edits) {
     ASSIGN_OR_RETURN(auto attributes, AttributesLike(data_, kSnapDirectory, old_.snaps,
                                                      findings_.backend_path, 0644));
-    edits.push_back(edit::CreateFile{path, std::move(snap_), std::move(attributes)});
+    edits.push_back(edit::CreateFile{path, snapshot_.Encode(), std::move(attributes)});
     return {};
   }
 
@@ -236,10 +232,8 @@ class Swap {
   const FileView& data_;
   const Findings& findings_;
   const OldFiles& old_;
-  std::string log_path_;
+  const NewSnapshot& snapshot_;
   NewLog log_;
-  std::string snap_path_;
-  Bytes snap_;
 };
 
 Status BuildLog(FileSystem& place, const std::string& path, const Attributes& attributes,
@@ -331,14 +325,11 @@ Status BuildNewMember(FileSystem& place, const FileView& data, const Findings& f
   ASSIGN_OR_RETURN(FileStatus like, place.Stat(kBackendPath));
   // In a pod, etcd may have access through its group.
   like.attributes.mode = (like.attributes.mode & 020) != 0 ? 0660 : 0600;
-  RETURN_IF_ERROR(BuildLog(place, JoinPath(kLogDirectory, kFirstSegment), like.attributes, data,
-                           findings, member));
-  const auto& [metadata, store] = member.snapshot;
-  const std::string snap =
-      JoinPath(kSnapDirectory, raftlog::FormatSnapName({metadata.term, metadata.index}));
+  RETURN_IF_ERROR(BuildLog(place, FirstLogPath(), like.attributes, data, findings, member));
+  const std::string snap = member.snapshot.path();
   like.attributes.mode = 0644;
   RETURN_IF_ERROR(place.CreateFile(snap, like.attributes));
-  return place.WriteAt(snap, 0, raftlog::EncodeSnapFile(metadata, store));
+  return place.WriteAt(snap, 0, member.snapshot.Encode());
 }
 
 Status PlanSwap(const FileView& data, const Findings& findings, const PlanOptions& options,

@@ -100,13 +100,13 @@ class ReplayedState {
 }  // namespace
 
 Result<ReplayedKeys> ReplayKeysBelow(const FileView& data, const Findings& findings,
-                                     std::string_view prefix, const Prose& hint) {
+                                     std::string_view prefix) {
   const auto refuse = [&](std::string_view reason) {
     return Unsuitable(Strategy::kRebuild, "keys-not-replayable",
                       fmt::format("this node reads the keys under {} before it starts etcd, and "
                                   "they cannot be replayed from the WAL: {}",
                                   prefix, reason),
-                      hint);
+                      UseBackup());
   };
   ASSIGN_OR_RETURN(const ReplayExtent extent, FindReplayExtent(data, *findings.log, prefix));
   if (extent.through == 0) return ReplayedKeys();

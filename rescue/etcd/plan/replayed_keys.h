@@ -15,8 +15,8 @@ struct ReplayedKeys {
 };
 
 // The WAL must begin with the first entry of its cluster. Error "keys-not-replayable"
-// (kDataDamaged), with `hint`, if the effect of an entry cannot be proven.
+// (kDataDamaged) if the effect of an entry cannot be proven.
 Result<ReplayedKeys> ReplayKeysBelow(const FileView& data, const Findings& findings,
-                                     std::string_view prefix, const Prose& hint);
+                                     std::string_view prefix);
 
 }  // namespace rescue::etcd

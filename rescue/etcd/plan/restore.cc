@@ -333,9 +333,8 @@ Result<Plan> PlanRestore(const FileView& data, const Findings& findings,
     return plan;
   }
   ASSIGN_OR_RETURN(NewMember member, MakeMember(data, findings, options, named));
-  Plan& plan = member.plan;
   RETURN_IF_ERROR(PlanSwap(data, findings, options, member));
-  return std::move(plan);
+  return std::move(member.plan);
 }
 
 }  // namespace rescue::etcd
