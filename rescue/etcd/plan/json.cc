@@ -115,7 +115,7 @@ json LogJson(const Findings& findings) {
         {"requests", std::move(requests)},
         {"undecodable", findings.tail.undecodable}}},
       {"tail",
-       {{"state", Name(log.end.kind)},
+       {{"state", WordFor(log.end.kind, {"clean", "torn", "torn-unlike-etcd", "damaged"})},
         {"path", log.end.path},
         {"offset", log.end.offset},
         {"cut_bytes", log.end.cut_bytes()},
@@ -137,6 +137,37 @@ json SnapJson(const raftlog::SnapFile& snap) {
           {"members", Members(std::views::values(snap.store.members))},
           {"removed", Ids(snap.store.removed)},
           {"cluster_version", snap.store.cluster_version}};
+}
+
+json LossJson(const Loss& loss) {
+  return {
+      {"entries", loss.entries},     {"chosen_entries", loss.chosen},
+      {"revisions", loss.revisions}, {"pages", loss.pages},
+      {"records", loss.records},     {"v2_keys", loss.v2_keys},
+      {"users", loss.users},         {"unknown", loss.unknown},
+      {"writes", loss.writes},       {"keys", loss.keys},
+      {"text", Describe(loss)},      {"bound", loss.has_upper_bound() ? "at-most" : "at-least"}};
+}
+
+// Prefixes are printable text, with \xNN for other bytes.
+json PrefixJson(const PrefixUsage& row) {
+  return {{"prefix", Escaped(row.prefix)},
+          {"resource", Escaped(row.resource)},
+          {"keys", row.keys},
+          {"bytes", row.bytes()},
+          {"live_bytes", row.live_bytes},
+          {"history_bytes", row.history_bytes}};
+}
+
+json CompactionJson(const CompactionSummary& compaction) {
+  return {{"revision", compaction.revision},
+          {"size_before", compaction.size_before},
+          {"size_after", compaction.size_after == 0 ? json() : json(compaction.size_after)},
+          {"quota", compaction.quota},
+          {"quota_known", compaction.is_quota_known},
+          {"exceeds_quota", compaction.exceeds_quota()},
+          {"rejected_writes", compaction.rejected_writes},
+          {"largest_prefix", compaction.largest ? PrefixJson(*compaction.largest) : json()}};
 }
 
 // Each of a report's own peer URLs is compared with all that the other reports list.
@@ -192,10 +223,6 @@ std::string_view Name(RequestKind kind) {
              "lease-checkpoint", "alarm", "auth", "membership", "other"});
 }
 
-std::string_view Name(raftlog::LogEndKind kind) {
-  return WordFor(kind, {"clean", "torn", "torn-unlike-etcd", "damaged"});
-}
-
 json ToJson(const raftlog::Member& member) {
   return {{"id", Hex16(member.id)},
           {"name", member.name},
@@ -222,16 +249,6 @@ json ToJson(const Findings& findings) {
   return document;
 }
 
-json ToJson(const Loss& loss) {
-  return {
-      {"entries", loss.entries},     {"chosen_entries", loss.chosen},
-      {"revisions", loss.revisions}, {"pages", loss.pages},
-      {"records", loss.records},     {"v2_keys", loss.v2_keys},
-      {"users", loss.users},         {"unknown", loss.unknown},
-      {"writes", loss.writes},       {"keys", loss.keys},
-      {"text", Describe(loss)},      {"bound", loss.has_upper_bound() ? "at-most" : "at-least"}};
-}
-
 json ToJson(const Advice& advice) {
   json alternatives = json::array();
   for (const auto& way : advice.alternatives) {
@@ -241,7 +258,7 @@ json ToJson(const Advice& advice) {
         {"keeps_ids", way.options.strategy != Strategy::kRestore || way.options.keep_ids},
         {"possible", way.possible()},
         {"needs_acceptance", way.needs_acceptance},
-        {"loss", ToJson(way.facts ? way.facts->loss : Loss::Nothing())},
+        {"loss", LossJson(way.facts ? way.facts->loss : Loss::Nothing())},
         {"lost", way.facts ? ListLost(*way.facts) : std::vector<Prose>()}};
     if (way.error) alternative["error"] = rescue::ToJson(*way.error);
     alternatives.push_back(std::move(alternative));
@@ -250,17 +267,6 @@ json ToJson(const Advice& advice) {
   document["recommended"] =
       advice.recommended ? json(advice.alternatives[*advice.recommended].flags) : json();
   return document;
-}
-
-json ToJson(const CompactionSummary& compaction) {
-  return {{"revision", compaction.revision},
-          {"size_before", compaction.size_before},
-          {"size_after", compaction.size_after == 0 ? json() : json(compaction.size_after)},
-          {"quota", compaction.quota},
-          {"quota_known", compaction.is_quota_known},
-          {"exceeds_quota", compaction.exceeds_quota()},
-          {"rejected_writes", compaction.rejected_writes},
-          {"largest_prefix", compaction.largest ? ToJson(*compaction.largest) : json()}};
 }
 
 json ToJson(const Plan& plan) {
@@ -289,7 +295,7 @@ json ToJson(const Plan& plan) {
                    {"revision_before", plan.database.revision_before},
                    {"revision_after", plan.database.revision_after},
                    {"backend_pages", plan.database.backend_pages},
-                   {"loss", ToJson(plan.facts.loss)},
+                   {"loss", LossJson(plan.facts.loss)},
                    {"affected_keys", AffectedKeysJson(plan.facts.affected_keys)},
                    {"cut_bytes", plan.wal.cut_bytes},
                    {"edits", std::move(edits)},
@@ -306,7 +312,7 @@ json ToJson(const Plan& plan) {
   if (plan.facts.supplied) document["merged_from"] = plan.facts.supplied->from;
   if (plan.facts.supplied) document["merged_file"] = plan.facts.supplied->file;
   if (plan.database.compaction) {
-    document["compaction"] = ToJson(*plan.database.compaction);
+    document["compaction"] = CompactionJson(*plan.database.compaction);
     document["refuses_writes"] = plan.database.compaction->exceeds_quota();
   }
   return document;
@@ -470,22 +476,13 @@ std::string KeyJsonText(const KeyListing& listing, std::size_t position, std::st
       key.value_size, key.version);
 }
 
-json ToJson(const PrefixUsage& row) {
-  return {{"prefix", Escaped(row.prefix)},
-          {"resource", Escaped(row.resource)},
-          {"keys", row.keys},
-          {"bytes", row.bytes()},
-          {"live_bytes", row.live_bytes},
-          {"history_bytes", row.history_bytes}};
-}
-
 json ToJson(const Usage& usage) {
   return {{"size", usage.size},
           {"live_bytes", usage.live_bytes},
           {"history_bytes", usage.history_bytes},
           {"free_bytes", usage.free_bytes},
           {"compacted_size", usage.compacted_size},
-          {"prefixes", List(usage.prefixes, [](const PrefixUsage& row) { return ToJson(row); })}};
+          {"prefixes", List(usage.prefixes, PrefixJson)}};
 }
 
 json ToJson(const MembershipAudit& audit) {
@@ -555,9 +552,7 @@ json ToJson(const Comparison& comparison) {
             {"base", standing.base ? json(label(*standing.base)) : json()},
             {"loses", std::move(loses)}};
   });
-  if (comparison.recommended) {
-    document["recommended"] = comparison.survivors[*comparison.recommended].label;
-  }
+  if (comparison.recommended) document["recommended"] = label(*comparison.recommended);
   if (comparison.common) {
     document["common_revision"] = {{"revision", comparison.common->revision},
                                    {"compact_revision", comparison.common->compact_revision}};

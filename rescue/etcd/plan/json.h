@@ -15,15 +15,12 @@ namespace rescue::etcd {
 
 nlohmann::json ToJson(const raftlog::Member& member);
 nlohmann::json ToJson(const Findings& findings);
-nlohmann::json ToJson(const Loss& loss);
 nlohmann::json ToJson(const Advice& advice);
-nlohmann::json ToJson(const CompactionSummary& compaction);
 nlohmann::json ToJson(const Plan& plan);
 nlohmann::json ToJson(const BootVerdict& verdict);
 
-// "nospace", "put", "torn": the words used there and in text.
+// "put", "lease-grant": the words used there and in text.
 std::string_view Name(RequestKind kind);
-std::string_view Name(raftlog::LogEndKind kind);
 
 nlohmann::json ToJson(const KeySpaceHash& hash);
 nlohmann::json ToJson(const SnapshotStatus& status);
@@ -32,8 +29,6 @@ nlohmann::json ToJson(const SnapshotStatus& status);
 nlohmann::json ToJsonWithoutKeys(const KeyListing& listing);
 // One element of that list, as JsonText would print it with this indentation.
 std::string KeyJsonText(const KeyListing& listing, std::size_t position, std::string_view indent);
-// Prefixes are printable text, with \xNN for other bytes.
-nlohmann::json ToJson(const PrefixUsage& row);
 nlohmann::json ToJson(const Usage& usage);
 nlohmann::json ToJson(const MembershipAudit& audit);
 nlohmann::json ToJson(const Comparison& comparison);
