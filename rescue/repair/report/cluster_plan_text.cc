@@ -23,26 +23,20 @@ void SayChoice(const etcd::Comparison& comparison, const etcd::Choice& choice,
 
 std::vector<AnswerLine> Answer(const causes::ClusterPlan& plan, const etcd::Comparison& all) {
   std::vector<AnswerLine> lines = {{"", plan.summary}};
-  const auto say = [&](std::string label, const std::vector<std::string>& texts,
-                       AnswerLine::Weight weight = AnswerLine::Weight::kUsual) {
-    for (const std::string& text : texts) {
-      lines.push_back({std::exchange(label, ""), text, false, weight});
-    }
-  };
   // The order of the histories is no reason for a choice.
   const bool is_ranked = !plan.comparison.needs_choice;
   if (is_ranked) {
-    say("because", plan.comparison.reasons);
-    say("diverged", all.divergence);
+    List(lines, "because", plan.comparison.reasons);
+    List(lines, "diverged", all.divergence);
   }
-  say("warning", plan.comparison.warnings);
+  List(lines, "warning", plan.comparison.warnings);
   if (plan.needs_choice) return lines;
   std::vector<std::string> choices;
   for (const etcd::Choice& choice : plan.choices) {
     if (is_ranked) choices.push_back(choice.text);
   }
-  say("choice", choices);
-  say("lost", plan.lost, AnswerLine::Weight::kBad);
+  List(lines, "choice", choices);
+  List(lines, "lost", plan.lost, AnswerLine::Weight::kBad);
   SaySteps("note", plan.note, lines);
   if (!plan.question.empty()) {
     lines.push_back({"question", plan.question});

@@ -70,8 +70,9 @@ void Row(Lines& lines, std::string_view label, fmt::format_string<Args...> forma
 
 // One label for all of them.
 template <typename Lines, typename Text>
-void List(Lines& lines, std::string label, const std::vector<Text>& items) {
-  for (const Text& item : items) Add(lines, {std::exchange(label, ""), item});
+void List(Lines& lines, std::string label, const std::vector<Text>& items,
+          AnswerLine::Weight weight = AnswerLine::Weight::kUsual) {
+  for (const Text& item : items) Add(lines, {std::exchange(label, ""), item, false, weight});
 }
 
 // As the text of a file.

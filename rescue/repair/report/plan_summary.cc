@@ -4,33 +4,6 @@
 #include "rescue/repair/report/next_steps.h"
 
 namespace rescue::report {
-namespace {
-
-using Lines = std::vector<AnswerLine>;
-using Weight = AnswerLine::Weight;
-
-void AddChanges(const Outcome& outcome, Lines& lines) {
-  const etcd::Plan& plan = *outcome.plan;
-  std::vector<std::string> changes;
-  if (!plan.cluster.removed.empty())
-    changes.push_back("removes " + causes::NamesOf(plan.cluster.removed, " and "));
-  const bool is_raised = plan.database.revision_after > plan.database.revision_before;
-  const std::uint64_t bump = outcome.options.bump();
-  if (plan.database.lists_again && (is_raised || (bump > 0 && outcome.backup))) {
-    changes.emplace_back("bumps the revision and compacts history, so that clients resync");
-  } else if (bump > 0 && (is_raised || outcome.backup)) {
-    changes.push_back(fmt::format("bumps the revision by {} without compacting", bump));
-  } else if (plan.database.compaction) {
-    changes.emplace_back("compacts history, so earlier revisions can no longer be read");
-  }
-  // An etcd that is restarted at once writes to the data, which rules out an undo.
-  if (outcome.running.empty())
-    changes.emplace_back(changes.empty() ? "undo can roll the repair back"
-                                         : "undo can roll that back");
-  if (!changes.empty()) lines.push_back({"changes", fmt::format("{}", fmt::join(changes, "; "))});
-}
-
-}  // namespace
 
 std::string DescribeReplay(const Outcome& outcome) {
   const std::uint64_t writes =
@@ -41,21 +14,19 @@ std::string DescribeReplay(const Outcome& outcome) {
 }
 
 std::vector<AnswerLine> FactLines(const etcd::PlanFacts& facts) {
+  using enum AnswerLine::Weight;
   const etcd::PlanText text = etcd::DescribeFacts(facts);
-  Lines lines;
-  const auto add = [&](std::string label, const std::vector<Prose>& texts, Weight weight) {
-    for (const Prose& it : texts) lines.push_back({std::exchange(label, ""), it, false, weight});
-  };
-  add("kept", text.kept, Weight::kUsual);
-  add("lost", text.lost, facts.loss.none() ? Weight::kStrong : Weight::kBad);
-  add("lost", text.left_behind, Weight::kBad);
-  add("may return", text.may_return, Weight::kStrong);
-  add("at risk", text.at_risk, Weight::kStrong);
+  std::vector<AnswerLine> lines;
+  List(lines, "kept", text.kept);
+  List(lines, "lost", text.lost, facts.loss.none() ? kStrong : kBad);
+  List(lines, "lost", text.left_behind, kBad);
+  List(lines, "may return", text.may_return, kStrong);
+  List(lines, "at risk", text.at_risk, kStrong);
   return lines;
 }
 
 std::vector<AnswerLine> PromiseLines(const Outcome& outcome) {
-  Lines lines;
+  std::vector<AnswerLine> lines;
   if (outcome.backup) {
     lines.push_back(
         {"from", (outcome.chosen_snapshot.empty() ? "" : outcome.chosen_snapshot + ": ") +
@@ -79,8 +50,25 @@ std::vector<AnswerLine> PromiseLines(const Outcome& outcome) {
 }
 
 std::vector<AnswerLine> PlanSummary(const Outcome& outcome) {
-  Lines lines = PromiseLines(outcome);
-  AddChanges(outcome, lines);
+  std::vector<AnswerLine> lines = PromiseLines(outcome);
+  const etcd::Plan& plan = *outcome.plan;
+  std::vector<std::string> changes;
+  if (!plan.cluster.removed.empty())
+    changes.push_back("removes " + causes::NamesOf(plan.cluster.removed, " and "));
+  const bool is_raised = plan.database.revision_after > plan.database.revision_before;
+  const std::uint64_t bump = outcome.options.bump();
+  if (plan.database.lists_again && (is_raised || (bump > 0 && outcome.backup))) {
+    changes.emplace_back("bumps the revision and compacts history, so that clients resync");
+  } else if (bump > 0 && (is_raised || outcome.backup)) {
+    changes.push_back(fmt::format("bumps the revision by {} without compacting", bump));
+  } else if (plan.database.compaction) {
+    changes.emplace_back("compacts history, so earlier revisions can no longer be read");
+  }
+  // An etcd that is restarted at once writes to the data, which rules out an undo.
+  if (outcome.running.empty())
+    changes.emplace_back(changes.empty() ? "undo can roll the repair back"
+                                         : "undo can roll that back");
+  if (!changes.empty()) lines.push_back({"changes", fmt::format("{}", fmt::join(changes, "; "))});
   return lines;
 }
 
