@@ -31,7 +31,7 @@ void SayRunning(const Outcome& outcome, Lines& lines) {
   const auto say = [&](std::string_view text) {
     lines.push_back({"running", fmt::format("{}: {}", outcome.running, text)});
   };
-  const node::Layout* const layout = outcome.node ? &outcome.node->layout : nullptr;
+  const node::Layout* const layout = outcome.layout();
   if (layout != nullptr && layout->host.moved_manifest.is_known()) {
     return say(
         fmt::format("etcd's manifest was moved to {}, but kubelet has not stopped etcd; apply "
@@ -61,20 +61,17 @@ void SayRunning(const Outcome& outcome, Lines& lines) {
 // More than half of the former members serve without this one, as long as it does not tell them
 // that they were removed.
 void SayOthers(const Outcome& outcome, Lines& lines) {
-  if (outcome.ended_at == 0 || outcome.plan->cluster.removed.size() < 2) return;
+  const std::vector<raftlog::Member>& removed = outcome.plan->cluster.removed;
+  if (outcome.ended_at == 0 || removed.size() < 2) return;
   const std::string when =
       outcome.leads == true ? fmt::format("between {} and {}", FormatTime(outcome.ended_at, "%T"),
                                           FormatTime(outcome.started_at, "%T UTC"))
                             : FormatTime(outcome.ended_at, "since %T UTC");
-  lines.push_back(
-      {"note",
-       fmt::format(
-           "etcd was down on this node {}: if {} {}", when,
-           causes::NamesOf(outcome.plan->cluster.removed),
-           Plural(
-               outcome.plan->cluster.removed.size(),
-               "was running then, the writes that it acknowledged are only on its disk",
-               "were running then, the writes that they acknowledged are only on their disks"))});
+  const std::string consequence = Plural(
+      removed.size(), "was running then, the writes that it acknowledged are only on its disk",
+      "were running then, the writes that they acknowledged are only on their disks");
+  Row(lines, "note", "etcd was down on this node {}: if {} {}", when, causes::NamesOf(removed),
+      consequence);
 }
 
 }  // namespace

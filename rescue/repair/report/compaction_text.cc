@@ -12,10 +12,9 @@ constexpr std::uint64_t kNearlyFullPercent = 90;
 
 std::string DescribeQuota(const etcd::CompactionSummary& compaction) {
   if (compaction.quota == std::numeric_limits<std::int64_t>::max()) return "the quota is disabled";
-  return fmt::format(compaction.is_quota_known
-                         ? fmt::runtime("the quota is {}")
-                         : fmt::runtime("the configured quota is unknown (etcd's default is {})"),
-                     FormatSize(compaction.quota));
+  const std::string size = FormatSize(compaction.quota);
+  if (compaction.is_quota_known) return "the quota is " + size;
+  return fmt::format("the configured quota is unknown (etcd's default is {})", size);
 }
 
 Steps HowToDelete(const Outcome& outcome, const etcd::PrefixUsage& largest) {
@@ -26,8 +25,6 @@ Steps HowToDelete(const Outcome& outcome, const etcd::PrefixUsage& largest) {
                           Plural(largest.keys, "# key", "# keys"), FormatSize(largest.live_bytes),
                           Plural(largest.keys, "it", "them")));
   if (!CanBeArgument(largest.prefix)) return {heading, {.sentence = "the prefix is " + prefix}};
-  const node::Manifest* const manifest =
-      outcome.node && outcome.node->layout.etcd ? &*outcome.node->layout.etcd : nullptr;
   const node::Node& host = outcome.host;
   const etcd::Findings* const found = outcome.result();
   const bool has_users = found != nullptr && found->backend && found->backend->users.are_in_force;
@@ -36,7 +33,7 @@ Steps HowToDelete(const Outcome& outcome, const etcd::PrefixUsage& largest) {
     return {heading, {.sentence = "delete the objects below " + prefix + " with kubectl"}};
   }
   const std::string client = procedures::EtcdctlOn(
-      host, procedures::AsItListens(outcome.plan->cluster.survivor, manifest));
+      host, procedures::AsItListens(outcome.plan->cluster.survivor, outcome.manifest()));
   const bool lacks_user = has_users && host.login.empty();
   return {
       heading,
@@ -77,10 +74,8 @@ Steps QuotaStep(const Outcome& outcome) {
   Steps steps = {
       Heading(fmt::format("{}. Increase the quota before etcd starts{}", problem,
                           compaction.is_quota_known ? "" : ", unless it is already higher"))};
-  Append(steps,
-         procedures::ReconfigureStep(
-             outcome.host, node::HowToSetQuota(outcome.node ? &outcome.node->layout : nullptr,
-                                               node::SuggestQuota(size))));
+  Append(steps, procedures::ReconfigureStep(
+                    outcome.host, node::HowToSetQuota(outcome.layout(), node::SuggestQuota(size))));
   if (compaction.largest) Append(steps, HowToDelete(outcome, *compaction.largest));
   return steps;
 }

@@ -37,10 +37,9 @@ Steps BringBackLost(const Outcome& outcome, const Member& survivor,
   Member advertised = outcome.plan->cluster.survivor;
   // The data has the client URLs of the machine that the member ran on before.
   if (!outcome.options.peer_urls.empty()) advertised.client_urls.clear();
-  if (outcome.node && outcome.node->layout.etcd) {
-    const auto& configured = outcome.node->layout.etcd->advertise_client_urls;
-    if (!configured.empty()) advertised.client_urls = configured;
-  }
+  const node::Manifest* const manifest = outcome.manifest();
+  if (manifest != nullptr && !manifest->advertise_client_urls.empty())
+    advertised.client_urls = manifest->advertise_client_urls;
   // An emptied node joins as soon as etcd serves. Resetting it then would lose quorum again.
   const bool may_join_itself = !procedures::Rejoins(host) && host.kind->procedures.unlock.empty();
   Steps steps = {
@@ -170,15 +169,15 @@ bool IsFull(const Outcome& outcome) {
   const etcd::Backend& backend = *found->backend;
   if (compat::Contains(backend.alarms, etcd::AlarmType::kNoSpace, &etcd::Alarm::type)) return true;
   // Without an alarm, the first write raises one.
-  const auto quota = node::QuotaOf(outcome.node ? &outcome.node->layout : nullptr);
+  const auto quota = node::QuotaOf(outcome.layout());
   return quota && backend.meta.high_water_mark * backend.meta.page_size >= *quota;
 }
 
 bool HadOnlyOneMember(const Outcome& outcome) {
   const etcd::Findings* const found = outcome.result();
   if (found == nullptr || !found->backend) return false;
-  const bool expects_others = outcome.node && outcome.node->layout.etcd &&
-                              outcome.node->layout.etcd->initial_cluster.size() > 1;
+  const node::Manifest* const manifest = outcome.manifest();
+  const bool expects_others = manifest != nullptr && manifest->initial_cluster.size() > 1;
   return found->backend->members.size() == 1 && !expects_others;
 }
 
@@ -240,10 +239,9 @@ std::vector<Steps> NextSteps(const Outcome& outcome) {
     if (!sentence.empty()) add(procedures::ReconfigureStep(host, std::move(sentence)));
   };
   if (outcome.into_place.empty()) add(RescueOtherEtcd(outcome));
-  const auto& manifest = outcome.node ? outcome.node->layout.etcd : std::nullopt;
-  const Member survivor =
-      procedures::AsItListens(plan.cluster.survivor, manifest ? &*manifest : nullptr);
-  if (manifest && manifest->force_new_cluster) {
+  const node::Manifest* const manifest = outcome.manifest();
+  const Member survivor = procedures::AsItListens(plan.cluster.survivor, manifest);
+  if (manifest != nullptr && manifest->force_new_cluster) {
     const auto where = manifest->where.find("force-new-cluster");
     reconfigure(
         fmt::format("remove {}: otherwise etcd removes all other members each time it starts",

@@ -99,6 +99,12 @@ struct Site {
   std::vector<std::string> other_directories;  // beside this one, of other clusters
   // This member and the others of its cluster on the same node. It may be empty if there are none.
   node::LocalCluster local_cluster;
+
+  // Each is null if it is unknown.
+  const node::Layout* layout() const { return node ? &node->layout : nullptr; }
+  const node::Manifest* manifest() const {
+    return node && node->layout.etcd ? &*node->layout.etcd : nullptr;
+  }
 };
 
 struct Inspected {
