@@ -55,41 +55,33 @@ std::string_view Name(BootSafety::Basis basis) {
 }
 
 BootSafety JudgeBoot(const BootQuestion& question) {
-  BootSafety safety;
-  safety.basis = question.basis;
-  if (!question.damage.empty()) {
-    safety.answer = BootSafety::Answer::kNo;
-    safety.because.push_back(question.damage);
-    return safety;
-  }
+  const auto not_judged = [&](std::string reason) {
+    return BootSafety{BootSafety::Answer::kNotJudged, question.basis, {std::move(reason)}};
+  };
+  if (!question.damage.empty()) return {BootSafety::Answer::kNo, question.basis, {question.damage}};
   if (question.header == nullptr) {
-    safety.because.emplace_back(
+    return not_judged(
         "the disk is not encrypted, so it has no LUKS header for the node to check at boot");
-    return safety;
   }
   const bool opened = question.basis == BootSafety::Basis::kVolume ||
                       question.basis == BootSafety::Basis::kClosedDisk;
   // Without a token only the inside tells whose disk it is; until then Constellation's rules count.
   const bool other = question.profile == disk::Profile::kLuks2 || opened;
   if (other && !LooksLikeConstellation(question)) {
-    safety.because.emplace_back(
+    return not_judged(
         "etcd-rescue does not know how the node checks its disk at boot: neither the LUKS token "
         "nor the directory layout matches a distribution whose checks are known");
-    return safety;
   }
-  safety.because = disk::NodeObjections(*question.header);
-  if (opened) AddVolumeObjections(question, safety.because);
-  if (safety.because.empty() && question.awaits_preparation) {
-    safety.because.emplace_back("the disk is checked again after the rescue has prepared it");
-    return safety;
-  }
-  if (safety.because.empty() && question.key_slot > 0) {
-    safety.because.push_back(fmt::format(
+  std::vector<std::string> objections = disk::NodeObjections(*question.header);
+  if (opened) AddVolumeObjections(question, objections);
+  if (!objections.empty()) return {BootSafety::Answer::kNo, question.basis, std::move(objections)};
+  if (question.awaits_preparation)
+    return not_judged("the disk is checked again after the rescue has prepared it");
+  if (question.key_slot > 0) {
+    return not_judged(fmt::format(
         "the secret opens key slot {}, but the node tries only key slot 0", question.key_slot));
-    return safety;
   }
-  safety.answer = safety.because.empty() ? BootSafety::Answer::kYes : BootSafety::Answer::kNo;
-  return safety;
+  return {BootSafety::Answer::kYes, question.basis, {}};
 }
 
 }  // namespace rescue::report
