@@ -505,8 +505,7 @@ Result<Advice> Advise(const FileView& data, const Findings& findings, const Plan
     Alternative& way = ways[*advice.recommended];
     if (!all && *advice.recommended == kForce && !way.needs_acceptance) break;
     ASSIGN_OR_RETURN(Plan plan, MakePlan(data, findings, way.options));
-    const auto tried =
-        ReadAll(data, [&](const FileView& files) { return RehearseOn(files, findings, plan); });
+    const auto tried = Rehearse(data, findings, std::move(plan));
     if (tried) break;
     if (IsReadError(tried.error())) return Fail(tried.error());
     way.error = tried.error();
