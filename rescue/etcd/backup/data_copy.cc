@@ -5,7 +5,6 @@
 #include "rescue/common/edit/overlay.h"
 #include "rescue/etcd/backup/snapshot_file.h"
 #include "rescue/etcd/compare/read_keys.h"
-#include "rescue/etcd/plan/strategies.h"
 #include "rescue/etcd/plan/wal_tail.h"
 
 namespace rescue::backup {

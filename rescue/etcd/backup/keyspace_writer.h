@@ -10,7 +10,6 @@
 #include "rescue/common/base/file.h"
 #include "rescue/etcd/backup/events.h"
 #include "rescue/etcd/bolt/append.h"
-#include "rescue/etcd/bolt/database.h"
 #include "rescue/etcd/mvcc/key_record.h"
 
 namespace rescue::backup {

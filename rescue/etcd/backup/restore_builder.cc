@@ -6,7 +6,6 @@
 #include "rescue/etcd/backup/copy.h"
 #include "rescue/etcd/backup/encryption_finder.h"
 #include "rescue/etcd/backup/keyspace_writer.h"
-#include "rescue/etcd/bolt/database.h"
 #include "rescue/etcd/compare/key_index_builder.h"
 #include "rescue/etcd/compare/read_keys.h"
 #include "rescue/etcd/mvcc/keyspace.h"

@@ -1,7 +1,5 @@
 #include "rescue/repair/report/lines.h"
 
-#include "rescue/common/base/text_encoding.h"
-
 namespace rescue::report {
 namespace {
 

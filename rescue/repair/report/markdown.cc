@@ -3,7 +3,6 @@
 #include <ranges>
 
 #include "rescue/common/base/json.h"
-#include "rescue/common/base/step_list.h"
 #include "rescue/etcd/backup/moment.h"
 #include "rescue/etcd/raftlog/member.h"
 #include "rescue/repair/report/answer.h"
