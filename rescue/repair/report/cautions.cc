@@ -61,8 +61,8 @@ void SayRunning(const Outcome& outcome, Lines& lines) {
 // More than half of the former members serve without this one, as long as it does not tell them
 // that they were removed.
 void SayOthers(const Outcome& outcome, Lines& lines) {
+  if (outcome.ended_at == 0 || outcome.plan->cluster.removed.size() < 2) return;
   const std::vector<raftlog::Member>& removed = outcome.plan->cluster.removed;
-  if (outcome.ended_at == 0 || removed.size() < 2) return;
   const std::string when =
       outcome.leads == true ? fmt::format("between {} and {}", FormatTime(outcome.ended_at, "%T"),
                                           FormatTime(outcome.started_at, "%T UTC"))
