@@ -294,9 +294,7 @@ class Planner {
   bool GetsConsent(const NodeReport* node) const {
     if (history_.empty() || !node->member.has_data || !node->member.is_repairable) return false;
     if (IsLeftToRejoin(node)) return false;
-    const etcd::LossVerdict verdict = plan_.comparison.Verdict(NumberOf(best_), NumberOf(node));
-    return verdict.certainty == etcd::Certainty::kProven || verdict.lost_objects > 0 ||
-           verdict.undoes_restore;
+    return etcd::CanConsentInAdvance(plan_.comparison.Verdict(NumberOf(best_), NumberOf(node)));
   }
 
   Steps Replace(const Nodes& nodes) {

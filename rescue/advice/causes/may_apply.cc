@@ -251,9 +251,8 @@ Result<std::vector<std::string>> CheckOtherCopies(const Situation& s, const Appl
   for (const OtherCopy& copy : s.copies) {
     if (copy.is_given_up) continue;
     const etcd::Parting parting = etcd::FindParting(copy.data, kept);
-    etcd::LossVerdict verdict = etcd::JudgeLoss(parting);
-    // A restore that was set aside has been undone already.
-    if (!copy.is_other_member) verdict.undoes_restore = false;
+    const etcd::LossVerdict verdict =
+        etcd::JudgeLoss(parting, {.was_set_aside = !copy.is_other_member});
     if (parting.first.is_contained() && !verdict.undoes_restore) continue;
     const bool is_unknown = !copy.data.unreadable.empty();
     std::string line =

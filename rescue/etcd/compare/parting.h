@@ -55,9 +55,6 @@ struct OwnPart {
   // The other copy has gone on without it, so what that has deleted since is no loss.
   bool is_overtaken = false;
 
-  // What is known about the writes that could not be compared by their keys.
-  enum class Gap { kNotExamined, kHarmless, kMayHideLoss } gap = Gap::kNotExamined;
-
   // Whether the other copy has all its writes. Only verdict.h says whether something is lost.
   bool is_contained() const { return (writes.none() || only_lags) && !has_own_users; }
   // Whether it has objects that the other history has deleted, and is not just an earlier state of that.

@@ -30,20 +30,27 @@ ListingRank RankForListing(const Parting& parting) {
           .newest_write = own.keys ? own.keys->newest : own.total_writes};
 }
 
+// `own` is the verdict on giving up the copy, and `other` that on keeping it.
+bool IsRivalByVerdicts(const LossVerdict& own, const LossVerdict& other) {
+  return own.certainty == Certainty::kProven ||
+         (own.undoes_restore && other.certainty != Certainty::kNone);
+}
+
 }  // namespace
 
 bool IsRival(const Parting& parting) {
-  const LossVerdict verdict = JudgeLoss(parting);
-  return verdict.certainty == Certainty::kProven ||
-         (verdict.undoes_restore && JudgeLoss(parting.Reversed()).certainty != Certainty::kNone);
+  return IsRivalByVerdicts(JudgeLoss(parting), JudgeLoss(parting.Reversed()));
 }
 
-bool MayBeBetterThanCluster(const Parting& parting) {
-  const OwnPart& own = parting.first;
+bool MayBeBetterThanCluster(const Parting& parting, const LossEvidence& evidence) {
+  const LossVerdict member = JudgeLoss(parting, evidence);
+  const LossVerdict cluster = JudgeLoss(parting.Reversed());
   // Records that differ within one history are corrupt, and the majority's hash decides.
-  if (parting.only_differs && IsRival(parting.Reversed())) return false;
-  if (own.has_same_leader && parting.has_common_past && own.keys) return own.keys->certain() > 0;
-  return IsRival(parting);
+  if (parting.only_differs && IsRivalByVerdicts(cluster, member)) return false;
+  const Parting known = WithLossInWal(parting, evidence);
+  const OwnPart& own = known.first;
+  if (own.has_same_leader && known.has_common_past && own.keys) return own.keys->certain() > 0;
+  return IsRivalByVerdicts(member, cluster);
 }
 
 bool IsListedFirst(const Parting& parting) {

@@ -10,7 +10,7 @@ namespace rescue::etcd {
 bool IsRival(const Parting& parting);
 
 // Whether the first copy, a member, has to be weighed against the second, a cluster that serves.
-bool MayBeBetterThanCluster(const Parting& parting);
+bool MayBeBetterThanCluster(const Parting& parting, const LossEvidence& evidence = {});
 
 // The order in which two histories are shown. Where NeedsChoice is true, it decides nothing.
 bool IsListedFirst(const Parting& parting);

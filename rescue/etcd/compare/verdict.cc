@@ -3,6 +3,30 @@
 namespace rescue::etcd {
 namespace {
 
+// What is known about the writes that could not be compared by their keys.
+enum class UnseenWrites { kNotExamined, kHarmless, kMayHideLoss };
+
+UnseenWrites JudgeUnseenWrites(const Parting& parting, const LossEvidence& evidence) {
+  using enum UnseenWrites;
+  if (!evidence.was_examined) return kNotExamined;
+  if (evidence.has_read_own_writes || evidence.lost_in_wal) return kHarmless;
+  if (evidence.lacks_database && !evidence.has_same_ids) return kMayHideLoss;
+  // A corrupt member may count its revisions differently, without being ahead of the cluster.
+  const OwnPart& own = parting.first;
+  return own.writes.at_least == 0 || own.has_same_leader || parting.only_differs ? kHarmless
+                                                                                 : kNotExamined;
+}
+
+// Returns nullopt unless the WAL shows more than the comparison of the keys.
+std::optional<KeyLoss> FurtherLossInWal(const OwnPart& own, const LossEvidence& evidence) {
+  if (!evidence.lost_in_wal) return std::nullopt;
+  KeyLoss keys = *evidence.lost_in_wal;
+  if (evidence.is_wal_ahead) keys.missing.uncertain = 0;
+  const std::uint64_t known_missing = own.keys ? own.keys->missing.count : 0;
+  if (keys.certain() == 0 && keys.missing.count <= known_missing) return std::nullopt;
+  return keys;
+}
+
 // An object that the kept copy may have deleted counts only if this is no earlier state of that.
 bool HasOwnObjects(const OwnPart& own) {
   return own.keys &&
@@ -21,7 +45,7 @@ bool HasOwnWrites(const Parting& parting) {
   return parting.first.writes.at_least > 0 || (kept > 0 && parting.first.total_writes > kept);
 }
 
-Certainty JudgeObjects(const Parting& parting) {
+Certainty JudgeObjects(const Parting& parting, UnseenWrites unseen) {
   const OwnPart& own = parting.first;
   const OwnPart& kept = parting.second;
 
@@ -31,10 +55,10 @@ Certainty JudgeObjects(const Parting& parting) {
     return Certainty::kProven;
 
   // 2. What it has not seen. That is harmless only if other evidence says so.
-  const bool is_complete = own.gap != OwnPart::Gap::kMayHideLoss &&
+  const bool is_complete = unseen != UnseenWrites::kMayHideLoss &&
                            (own.writes.none() || (own.keys && own.keys->is_complete));
-  const bool is_gap_harmless = own.gap == OwnPart::Gap::kHarmless ||
-                               (own.gap == OwnPart::Gap::kNotExamined && own.is_contained());
+  const bool is_gap_harmless = unseen == UnseenWrites::kHarmless ||
+                               (unseen == UnseenWrites::kNotExamined && own.is_contained());
   if (!is_complete && !is_gap_harmless)
     return HasOwnWrites(parting) ? Certainty::kProven : Certainty::kUnknown;
 
@@ -43,13 +67,13 @@ Certainty JudgeObjects(const Parting& parting) {
   return is_complete && !(own.keys && own.keys->any()) ? Certainty::kNone : Certainty::kPossible;
 }
 
-}  // namespace
-
-LossVerdict JudgeLoss(const Parting& parting) {
+LossVerdict JudgeParting(const Parting& parting, const LossEvidence& evidence) {
   const OwnPart& own = parting.first;
-  LossVerdict verdict = {.certainty = JudgeObjects(parting),
-                         .undoes_restore = own.may_be_restore,
-                         .is_ahead = parting.is_one_history() && !own.is_contained()};
+  const UnseenWrites unseen = JudgeUnseenWrites(parting, evidence);
+  LossVerdict verdict = {.certainty = JudgeObjects(parting, unseen),
+                         .undoes_restore = own.may_be_restore && !evidence.was_set_aside,
+                         .is_ahead = parting.is_one_history() && !own.is_contained(),
+                         .may_hide_loss = unseen == UnseenWrites::kMayHideLoss};
   if (HasOwnObjects(own) || HasDivergedChanges(parting)) {
     verdict.lost_objects =
         own.keys->missing.count + own.keys->changed.count + own.keys->revived.count;
@@ -59,9 +83,32 @@ LossVerdict JudgeLoss(const Parting& parting) {
   return verdict;
 }
 
+}  // namespace
+
+LossVerdict JudgeLoss(const Parting& parting, const LossEvidence& evidence) {
+  if (!FurtherLossInWal(parting.first, evidence)) return JudgeParting(parting, evidence);
+  LossVerdict verdict = JudgeParting(WithLossInWal(parting, evidence), evidence);
+  verdict.is_only_in_wal = true;
+  return verdict;
+}
+
+Parting WithLossInWal(Parting parting, const LossEvidence& evidence) {
+  if (evidence.lost_in_wal) parting.has_common_past = true;
+  if (auto keys = FurtherLossInWal(parting.first, evidence)) {
+    parting.first.keys = std::move(keys);
+    parting.first.may_be_earlier = !parting.differs;
+  }
+  return parting;
+}
+
 bool NeedsConsent(const LossVerdict& verdict) {
   return verdict.certainty == Certainty::kProven || verdict.certainty == Certainty::kUnknown ||
          verdict.undoes_restore || verdict.is_ahead;
+}
+
+bool CanConsentInAdvance(const LossVerdict& verdict) {
+  return verdict.certainty == Certainty::kProven || verdict.lost_objects > 0 ||
+         verdict.undoes_restore;
 }
 
 }  // namespace rescue::etcd

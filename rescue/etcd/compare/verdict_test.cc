@@ -78,6 +78,77 @@ TEST_CASE("OneSnapshotOnEveryNodeIsNoRestoreToUndo") {
   CHECK(Of(idle, used).undoes_restore);
 }
 
+TEST_CASE("ARestoreThatWasSetAsideIsNotUndoneAgain") {
+  const Parting parting = {.first = {.may_be_restore = true}, .second = {}};
+  CHECK(NeedsConsent(JudgeLoss(parting)));
+  CHECK_FALSE(NeedsConsent(JudgeLoss(parting, {.was_set_aside = true})));
+
+  const Parting with_object =
+      FindParting(Branch(Past()).Put("job").OnDisk("set aside"), Past().OnDisk("kept"));
+  CHECK(JudgeLoss(with_object, {.was_set_aside = true}).certainty == kProven);
+}
+
+// A member whose keys cannot be read, beside a cluster that has gone on.
+Parting WithoutKeys() {
+  return {.first = {.writes = WriteCount::Unknown()},
+          .second = {.writes = {10, 10}, .total_writes = 100}};
+}
+
+TEST_CASE("AMissingDatabaseNeedsConsentUnlessOtherEvidenceCoversIt") {
+  CHECK(JudgeLoss(WithoutKeys()).certainty == kUnknown);
+  LossEvidence evidence = {.was_examined = true, .lacks_database = true};
+  const LossVerdict uncovered = JudgeLoss(WithoutKeys(), evidence);
+  CHECK((uncovered.certainty == kUnknown && uncovered.may_hide_loss));
+  CHECK_FALSE(CanConsentInAdvance(uncovered));
+
+  SECTION("the IDs fit") { evidence.has_same_ids = true; }
+  SECTION("its own writes were read") { evidence.has_read_own_writes = true; }
+  SECTION("its WAL was compared") { evidence.lost_in_wal.emplace(); }
+  const LossVerdict covered = JudgeLoss(WithoutKeys(), evidence);
+  CHECK((covered.certainty == kPossible && !covered.may_hide_loss && !covered.is_only_in_wal));
+}
+
+TEST_CASE("EqualIdsDoNotCoverAMemberThatIsAhead") {
+  const LossEvidence evidence = {
+      .was_examined = true, .lacks_database = true, .has_same_ids = true};
+  Parting parting = WithoutKeys();
+  parting.first.writes.at_least = 1;
+  CHECK(JudgeLoss(parting, evidence).certainty == kProven);
+
+  SECTION("it follows the same leader") { parting.first.has_same_leader = true; }
+  SECTION("nothing else shows a fork") { parting.only_differs = true; }
+  CHECK(JudgeLoss(parting, evidence).certainty == kPossible);
+}
+
+TEST_CASE("AKeyThatIsOnlyInTheWalIsLostIfTheMemberWasAhead") {
+  LossEvidence evidence = {.was_examined = true, .lacks_database = true};
+  evidence.lost_in_wal.emplace().missing = {.count = 2, .uncertain = 2};
+  const LossVerdict named = JudgeLoss(WithoutKeys(), evidence);
+  CHECK((named.certainty == kPossible && named.maybe_deleted == 2 && named.is_only_in_wal));
+  CHECK_FALSE(MayBeBetterThanCluster(WithoutKeys(), evidence));
+
+  Parting parting = WithoutKeys();
+  SECTION("it was ahead") { evidence.is_wal_ahead = true; }
+  SECTION("the two differ") { parting.differs = true; }
+  const LossVerdict lost = JudgeLoss(parting, evidence);
+  CHECK((lost.certainty == kProven && lost.lost_objects == 2 && CanConsentInAdvance(lost)));
+  CHECK(MayBeBetterThanCluster(parting, evidence));
+}
+
+TEST_CASE("TheWalReplacesTheKeysOnlyIfItShowsMore") {
+  Parting parting = WithoutKeys();
+  parting.first.may_be_earlier = true;
+  parting.first.keys.emplace().missing = {.count = 3, .uncertain = 3};
+  LossEvidence evidence = {.was_examined = true, .lacks_database = true};
+  evidence.lost_in_wal.emplace().missing = {.count = 2, .uncertain = 2};
+  const LossVerdict verdict = JudgeLoss(parting, evidence);
+  CHECK((verdict.maybe_deleted == 3 && !verdict.is_only_in_wal));
+  CHECK(WithLossInWal(parting, evidence).has_common_past);
+
+  evidence.is_wal_ahead = true;
+  CHECK(WithLossInWal(parting, evidence).first.keys->certain() == 2);
+}
+
 TEST_CASE("ARecommendationThatLosesObjectsIsAnError") {
   Copy newer = Branch(Past()).Put("new").OnDisk("newer");
   CHECK(Judge(Compare({Past().OnDisk("older"), newer})));

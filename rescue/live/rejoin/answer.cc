@@ -74,7 +74,7 @@ std::string Headline(const Plan& plan) {
 }
 
 void AddLossLines(const Loss& loss, bool lists_keys, std::vector<AnswerLine>& lines) {
-  const std::vector<std::string> keys = etcd::ListLostKeys(loss.parting.first);
+  const std::vector<std::string> keys = etcd::ListLostKeys(loss.own());
   const bool shows_keys = lists_keys || keys.size() <= kKeysShown;
   lines.push_back({"lost", DescribeLoss(loss) + (shows_keys ? "" : " (-v lists them)"), false,
                    AnswerLine::Weight::kBad});
@@ -94,22 +94,22 @@ std::string FetchFromOldData(const Outcome& outcome) {
 std::string FetchCommand(const Outcome& outcome) {
   if (!outcome.is_verified || outcome.plan->continues()) return {};
   const Loss& loss = outcome.plan->loss;
-  if (loss.is_only_in_wal) return {};
+  if (loss.verdict().is_only_in_wal) return {};
   return loss.needs_consent() || HasNote(loss) ? FetchFromOldData(outcome) : "";
 }
 
 std::string NoteOf(const Loss& loss) {
-  return etcd::DescribeMaybeDeleted(loss.parting.first, "this member", "the cluster");
+  return etcd::DescribeMaybeDeleted(loss.own(), "this member", "the cluster");
 }
 
 void AddNote(const Outcome& outcome, bool lists_keys, std::vector<AnswerLine>& lines) {
-  const etcd::KeySet& keys = outcome.plan->loss.keys().missing;
+  const etcd::KeySet keys = outcome.plan->loss.keys().missing;
   lines.push_back({"note", NoteOf(outcome.plan->loss)});
   const std::size_t shown = std::min(keys.names.size(), lists_keys ? SIZE_MAX : kKeysInNote);
   for (const etcd::LostKey& key : std::span(keys.names).first(shown))
     lines.push_back({"", Printable(key.name, 1000), true});
   if (shown < keys.count) lines.push_back({"", fmt::format("and {} more", keys.count - shown)});
-  if (outcome.plan->loss.is_only_in_wal) {
+  if (outcome.plan->loss.verdict().is_only_in_wal) {
     lines.push_back({"", "`etcd-rescue deleted --from` cannot fetch what is only in the old WAL"});
     return;
   }
@@ -132,7 +132,7 @@ nlohmann::json WritesToJson(const etcd::WriteCount& writes) {
 std::string DescribeComparison(const Loss& loss) {
   if (loss.is_redundant()) return "the cluster has all of this member's writes";
   if (loss.compared == 0 && !loss.gap.empty())
-    return (loss.is_wal_compared ? "only the WAL: " : "nothing: ") + loss.gap;
+    return (loss.evidence.lost_in_wal ? "only the WAL: " : "nothing: ") + loss.gap;
   const std::string keys = Plural(loss.compared, "# key", "# keys");
   std::string text = loss.gap.empty() ? Plural(loss.compared, "the only key", "all # keys")
                                       : fmt::format("{}; {}", keys, loss.gap);

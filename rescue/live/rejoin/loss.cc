@@ -5,8 +5,6 @@
 namespace rescue::rejoin {
 namespace {
 
-using Gap = etcd::OwnPart::Gap;
-
 bool HasFurtherKeys(const Loss& found, const Loss& stated) {
   if (found.verdict().lost_objects > stated.verdict().lost_objects) return true;
   const std::vector<std::string> names = stated.lost_keys();
@@ -18,15 +16,11 @@ bool HasFurtherKeys(const Loss& found, const Loss& stated) {
 
 }  // namespace
 
-const etcd::KeyLoss& Loss::keys() const {
-  static const etcd::KeyLoss kNone;
-  return parting.first.keys ? *parting.first.keys : kNone;
-}
-
 std::vector<std::string> Loss::lost_keys() const {
   std::vector<std::string> names;
   if (verdict().lost_objects == 0) return names;
-  for (const etcd::KeySet* set : {&keys().missing, &keys().changed, &keys().revived}) {
+  const etcd::KeyLoss lost = keys();
+  for (const etcd::KeySet* set : {&lost.missing, &lost.changed, &lost.revived}) {
     for (const etcd::LostKey& key : set->names) names.push_back(key.name);
   }
   return names;
@@ -44,13 +38,14 @@ bool Loss::is_better_copy() const {
   if (is_beyond_repair || follows_restore() || (is_corrupt && parting.first.has_same_leader))
     return false;
   // What the cluster may have deleted or replaced is no proof, even where it needs consent.
-  const bool has_only_doubts = parting.has_common_past && keys().any() && keys().certain() == 0;
+  const etcd::Parting known = etcd::WithLossInWal(parting, evidence);
+  const bool has_only_doubts = known.has_common_past && keys().any() && keys().certain() == 0;
   if (has_only_doubts && !parting.first.may_be_restore) return false;
   // A request that is only in the WAL may have failed, so its count alone proves nothing.
   const bool has_own_writes = parting.first.writes.at_least > 0 || verdict().lost_objects > 0 ||
                               parting.second.total_writes == 0;
-  const bool is_readable_restore = parting.first.may_be_restore && parting.first.keys;
-  return (has_own_writes || is_readable_restore) && etcd::MayBeBetterThanCluster(parting);
+  const bool is_readable_restore = parting.first.may_be_restore && known.first.keys;
+  return (has_own_writes || is_readable_restore) && etcd::MayBeBetterThanCluster(parting, evidence);
 }
 
 bool Loss::is_redundant() const {
@@ -70,13 +65,8 @@ Loss WeighLoss(const etcd::Copy& member, const etcd::Copy& cluster, bool has_sam
   // An etcd that finds no database creates an empty one, which its WAL does not continue.
   const bool lacks_database = !loss.gap.empty() && (!member.keys || member.keys->is_corrupt ||
                                                     member.is_log_intact || member.revision <= 1);
-  etcd::OwnPart& own = loss.parting.first;
-  if (lacks_database && !has_same_ids) {
-    own.gap = Gap::kMayHideLoss;
-  } else if (own.writes.at_least == 0 || own.has_same_leader || loss.parting.only_differs) {
-    // A corrupt member may count its revisions differently, without being ahead of the cluster.
-    own.gap = Gap::kHarmless;
-  }
+  loss.evidence = {
+      .was_examined = true, .lacks_database = lacks_database, .has_same_ids = has_same_ids};
   return loss;
 }
 
@@ -87,16 +77,15 @@ bool ExceedsConsent(const Loss& found, const Loss& stated, bool accepts_further_
   if (is_new && (!accepts_further_writes || has_cluster_nothing)) return true;
   if (!found.needs_consent() || accepts_further_writes) return false;
   if (!stated.needs_consent()) return true;
-  if (found.parting.first.gap == Gap::kMayHideLoss && stated.parting.first.gap != Gap::kMayHideLoss)
-    return true;
+  if (found.verdict().may_hide_loss && !stated.verdict().may_hide_loss) return true;
   return HasFurtherKeys(found, stated) || found.keys().newest > stated.keys().newest;
 }
 
 std::string DescribeLoss(const Loss& loss) {
-  if (loss.parting.first.gap == Gap::kMayHideLoss && !loss.keys().any()) {
+  if (loss.verdict().may_hide_loss && !loss.keys().any()) {
     return "any writes that only this member has: " + loss.gap;
   }
-  const etcd::OwnPart& member = loss.parting.first;
+  const etcd::OwnPart member = loss.own();
   std::string text = etcd::DescribeLoss(member, "the cluster");
   if (!member.may_be_restore) return text;
   return fmt::format("{} restore of this member{}", member.is_restore ? "the" : "what may be a",
@@ -117,7 +106,7 @@ Error RefuseLoss(const Loss& loss, Steps to_keep) {
         "the cluster seems to have been restored from a backup. To complete the restore, run this "
         "command in a terminal without --yes, or add --accept-loss (the old data is kept)";
   }
-  if (loss.is_only_in_wal) {
+  if (loss.verdict().is_only_in_wal) {
     error.hint =
         "those writes are only in this member's WAL. To keep them, repair this member with a "
         "backup; otherwise add --accept-loss (the old data is kept)";

@@ -6,18 +6,19 @@
 namespace rescue::rejoin {
 
 struct Loss {
-  etcd::Parting parting = {};    // The member is its first copy, and the cluster the second.
-  std::uint64_t compared = 0;    // keys; 0 too if equal hashes made that unnecessary
-  std::string gap = {};          // why some local writes were not compared; may be empty
-  bool is_wal_compared = false;  // to make up for the gap (wal_loss.h)
-  bool is_only_in_wal = false;   // The keys come from that comparison.
+  etcd::Parting parting = {};  // The member is its first copy, and the cluster the second.
+  etcd::LossEvidence evidence = {};
+  std::uint64_t compared = 0;  // keys; 0 too if equal hashes made that unnecessary
+  std::string gap = {};        // why some local writes were not compared; may be empty
   bool is_corrupt = false;
   bool is_beyond_repair = false;  // worked out only if it may be the better copy
 
-  etcd::LossVerdict verdict() const { return etcd::JudgeLoss(parting); }
+  etcd::LossVerdict verdict() const { return etcd::JudgeLoss(parting, evidence); }
   bool needs_consent() const { return etcd::NeedsConsent(verdict()); }
+  // What only the member has, according to its keys or its WAL.
+  etcd::OwnPart own() const { return etcd::WithLossInWal(parting, evidence).first; }
   // Empty if the keys were not compared.
-  const etcd::KeyLoss& keys() const;
+  etcd::KeyLoss keys() const { return own().keys.value_or(etcd::KeyLoss()); }
   // The keys that are missing, changed or revived, newest first.
   std::vector<std::string> lost_keys() const;
   // Keys that are corrupt here, or that the cluster has probably deleted or replaced.

@@ -14,8 +14,6 @@
 namespace rescue::rejoin {
 namespace {
 
-using Gap = etcd::OwnPart::Gap;
-
 // Shows a data directory as it was before a run began to move its files.
 class UnmovedView final : public FileView {
  public:
@@ -182,17 +180,6 @@ bool HasNeverHad(const LossInWal& in_wal, const etcd::Copy& cluster, const std::
   return then && then->modified == 0;
 }
 
-void TakeLossInWal(LossInWal in_wal, Loss& loss) {
-  etcd::OwnPart& own = loss.parting.first;
-  own.gap = Gap::kHarmless;
-  loss.is_wal_compared = loss.parting.has_common_past = true;
-  if (in_wal.is_ahead) in_wal.keys.missing.uncertain = 0;
-  if (in_wal.keys.certain() == 0 && in_wal.keys.missing.count <= loss.keys().missing.count) return;
-  loss.is_only_in_wal = true;
-  own.keys = std::move(in_wal.keys);
-  own.may_be_earlier = !loss.parting.differs;
-}
-
 Result<Loss> CompareCopies(const OldData& data, const LocalMember& local, const Cluster& cluster,
                            const ClusterMember& reference, EtcdClient& client) {
   const std::string& endpoint = reference.endpoint;
@@ -217,7 +204,7 @@ Result<Loss> CompareCopies(const OldData& data, const LocalMember& local, const 
   Loss loss = WeighLoss(member, theirs, has_same_ids);
   const bool may_be_corrupt =
       loss.verdict().lost_objects > 0 && (has_same_ids || loss.parting.differs);
-  const auto checked = may_be_corrupt || loss.parting.first.gap == Gap::kMayHideLoss
+  const auto checked = may_be_corrupt || loss.verdict().may_hide_loss
                            ? RuleOutCorruption(data, local.is_running, member)
                            : std::nullopt;
   if (checked) {
@@ -229,21 +216,19 @@ Result<Loss> CompareCopies(const OldData& data, const LocalMember& local, const 
     if (!loss.parting.is_explained)
       etcd::MarkSupersededWrites(*data.files, *checked, theirs, member);
     loss = WeighLoss(member, theirs, has_same_ids);
-    if (loss.parting.first.gap == Gap::kMayHideLoss && HasReadOwnWrites(*checked, member, loss)) {
-      loss.parting.first.gap = Gap::kHarmless;
-      return loss;
-    }
+    loss.evidence.has_read_own_writes =
+        loss.verdict().may_hide_loss && HasReadOwnWrites(*checked, member, loss);
   }
-  if (loss.parting.first.gap != Gap::kMayHideLoss || loss.verdict().lost_objects > 0 ||
-      !member.is_log_intact || local.is_alone) {
+  if (!loss.verdict().may_hide_loss || loss.verdict().lost_objects > 0 || !member.is_log_intact ||
+      local.is_alone) {
     return loss;
   }
   if (!theirs.keys) RETURN_IF_ERROR(live::AskKeys(client, endpoint, {}, theirs));
   auto in_wal = FindLossInWal(*data.files, *data.findings->log, *theirs.keys);
   if (!in_wal) return loss;
-  in_wal->is_ahead = in_wal->is_ahead || member.commit > theirs.last_index ||
-                     HasNeverHad(*in_wal, theirs, endpoint, client);
-  TakeLossInWal(*std::move(in_wal), loss);
+  loss.evidence.is_wal_ahead = in_wal->is_ahead || member.commit > theirs.last_index ||
+                               HasNeverHad(*in_wal, theirs, endpoint, client);
+  loss.evidence.lost_in_wal = std::move(in_wal->keys);
   return loss;
 }
 
