@@ -232,8 +232,9 @@ Status AddCopy(const DataCopy& copy, RestorePlan& restore) {
   RETURN_IF_ERROR(etcd::CountLoss(copy.data(), findings, own));
   etcd::Plan& plan = restore.plan;
   AddLossOfCopy(own.facts, plan.facts);
-  for (const Prose& warning : own.warnings) {
-    if (warning == etcd::BackupMayHelp() || compat::Contains(plan.warnings, warning)) continue;
+  for (const etcd::Warning& warning : own.warnings) {
+    if (warning.subject == etcd::Warning::Subject::kBackupMayHelp) continue;
+    if (compat::Contains(plan.warnings, warning)) continue;
     plan.warnings.push_back(warning);
     if (compat::Contains(own.notes, warning)) plan.notes.push_back(warning);
     if (compat::Contains(own.lasting_warnings, warning)) plan.lasting_warnings.push_back(warning);

@@ -148,7 +148,7 @@ Status CountLoss(const FileView& data, const Findings& findings, Plan& plan) {
   if (IsAcknowledged(facts.loss) || facts.loss.writes > 0) facts.counted = facts.loss;
   WarnOfDoubts(plan);
   if (facts.HasCause(LossCause::Kind::kCorruptDatabase) && !facts.supplied) {
-    plan.AddLastingWarning(BackupMayHelp());
+    plan.AddLastingWarning({BackupMayHelp(), Warning::Subject::kBackupMayHelp});
   }
   return {};
 }

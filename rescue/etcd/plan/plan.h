@@ -13,6 +13,7 @@
 #include "rescue/etcd/mvcc/key_prefix.h"
 #include "rescue/etcd/plan/facts.h"
 #include "rescue/etcd/plan/promise.h"
+#include "rescue/etcd/plan/warning.h"
 
 namespace rescue::edit {
 class Builder;
@@ -186,15 +187,15 @@ struct Plan {
   PromisedState state;
 
   // One line each, for people.
-  std::vector<Prose> warnings;
-  std::vector<Prose> lasting_warnings;  // those of them that still apply after the change
-  std::vector<Prose> notes;             // those of them that need no action
+  std::vector<Warning> warnings;
+  std::vector<Warning> lasting_warnings;  // those of them that still apply after the change
+  std::vector<Prose> notes;               // those of them that need no action
 
   void AddNote(const Prose& text) {
     warnings.push_back(text);
     notes.push_back(text);
   }
-  void AddLastingWarning(const Prose& text) {
+  void AddLastingWarning(const Warning& text) {
     warnings.push_back(text);
     lasting_warnings.push_back(text);
   }

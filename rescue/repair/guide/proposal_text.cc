@@ -124,7 +124,7 @@ void SayChanges(const session::Outcome& outcome, Description& description) {
 void SayWarnings(const Situation& situation, const Proposal& proposal, Description& description) {
   session::Outcome outcome = proposal.outcome;
   // The screen before has asked about the members that were not seen, and has named the backups.
-  std::vector<Prose>& warnings = outcome.plan->warnings;
+  std::vector<etcd::Warning>& warnings = outcome.plan->warnings;
   if (!outcome.members.is_member_running) std::erase(warnings, outcome.members.warning);
   if (!situation.chosen().backups.empty() || !situation.chosen().refused.empty())
     std::erase(warnings, etcd::BackupMayHelp());

@@ -91,7 +91,7 @@ void SayQuota(const Outcome& outcome, Lines& lines) {
 
 Lines CautionsOfPlan(const Outcome& outcome) {
   const etcd::Plan& plan = *outcome.plan;
-  std::vector<Prose> warnings = plan.warnings;
+  std::vector<etcd::Warning> warnings = plan.warnings;
   // These are among the losses.
   for (const std::string& line : plan.facts.left_behind) std::erase(warnings, line);
   for (const Prose& note : plan.notes) std::erase(warnings, note);

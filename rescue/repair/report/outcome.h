@@ -116,9 +116,9 @@ struct Inspected {
 struct Planned : Inspected {
   std::optional<etcd::Advice> advice;  // if it was asked for, or if the plan could not be made
   std::optional<etcd::Plan> plan;
-  std::vector<etcd::WayOut> ways_out;   // beside a restore, best first; may be empty
-  etcd::PlanOptions options;            // with these, the same plan is made again
-  std::vector<Prose> lasting_warnings;  // those that still need attention after an apply
+  std::vector<etcd::WayOut> ways_out;           // beside a restore, best first; may be empty
+  etcd::PlanOptions options;                    // with these, the same plan is made again
+  std::vector<etcd::Warning> lasting_warnings;  // those that still need attention after an apply
   Steps into_place;  // takes the place of starting etcd, if the node's etcd reads another directory
   // The members that earlier rescues have removed, and that have not come back yet.
   std::vector<raftlog::Member> missing_before;

@@ -401,7 +401,8 @@ void FromElsewhere::TakeRestored(const datadir::Target& target, const etcd::Find
       !other.empty()) {
     result.plan->warnings.push_back(other);
   }
-  const Prose strangers = StrangersWarning(result, target.node);
+  const etcd::Warning strangers(StrangersWarning(result, target.node),
+                                etcd::Warning::Subject::kForeignBackup);
   if (strangers.empty() || compat::Contains(result.plan->warnings, strangers)) return;
   result.plan->warnings.push_back(strangers);
   result.lasting_warnings.push_back(strangers);
