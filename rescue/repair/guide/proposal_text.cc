@@ -121,14 +121,28 @@ void SayChanges(const session::Outcome& outcome, Description& description) {
     description.Say(Labelled("Undo", "is possible until etcd starts on the result"));
 }
 
+// Whether the operator has already been told about this subject.
+bool IsCovered(etcd::Warning::Subject subject, const Examined& chosen,
+               const session::Outcome& outcome) {
+  switch (subject) {
+    case etcd::Warning::Subject::kOtherMembers:  // The screen before has asked about them.
+      return !outcome.members.is_member_running;
+    case etcd::Warning::Subject::kBackupMayHelp:  // That screen has named the backups.
+      return !chosen.backups.empty() || !chosen.refused.empty();
+    case etcd::Warning::Subject::kForeignBackup:  // It is the first line.
+      return !session::StrangersWarning(outcome).empty();
+    case etcd::Warning::Subject::kOther:
+      break;
+  }
+  return false;
+}
+
 void SayWarnings(const Situation& situation, const Proposal& proposal, Description& description) {
   session::Outcome outcome = proposal.outcome;
-  // The screen before has asked about the members that were not seen, and has named the backups.
   std::vector<etcd::Warning>& warnings = outcome.plan->warnings;
-  if (!outcome.members.is_member_running) std::erase(warnings, outcome.members.warning);
-  if (!situation.chosen().backups.empty() || !situation.chosen().refused.empty())
-    std::erase(warnings, etcd::BackupMayHelp());
-  std::erase(warnings, session::StrangersWarning(outcome));  // It is the first line.
+  std::erase_if(warnings, [&](const etcd::Warning& warning) {
+    return IsCovered(warning.subject, situation.chosen(), proposal.outcome);
+  });
   if (!outcome.others.empty() && situation.assessment.cluster.size() > 1) {
     warnings.emplace_back("only the first etcd of each disk was compared with the other disks");
   }

@@ -31,13 +31,14 @@ void KeepOtherDisks(std::vector<Steps>& items) {
   items.insert(items.begin(), {keep});
 }
 
-void SayNextSteps(const session::Outcome& result, bool leaves_newer_data,
-                  Description& description) {
+void SayNextSteps(session::Outcome result, bool leaves_newer_data, Description& description) {
+  // The confirmation has said that a backup may help.
+  std::erase_if(result.lasting_warnings, [](const etcd::Warning& warning) {
+    return warning.subject == etcd::Warning::Subject::kBackupMayHelp;
+  });
   std::vector<Steps> steps;
-  for (const report::AnswerLine& line : report::CautionsOfResult(result)) {
-    // The confirmation has said that a backup may help.
-    if (line.text != etcd::BackupMayHelp()) steps.push_back({{.sentence = line.text}});
-  }
+  for (const report::AnswerLine& line : report::CautionsOfResult(result))
+    steps.push_back({{.sentence = line.text}});
   std::ranges::move(StepsAfter(result), std::back_inserter(steps));
   if (leaves_newer_data) KeepOtherDisks(steps);
   description.Say(StepLines(steps));

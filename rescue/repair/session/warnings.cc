@@ -83,9 +83,10 @@ void AddMemberWarnings(const Request& request, causes::ApplyPermit permit, Rehea
     plan.facts.left_behind.push_back(line);
   }
   if (members.warning.empty()) return;
-  plan.warnings.insert(plan.warnings.begin(), members.warning);
+  const etcd::Warning warning(members.warning, etcd::Warning::Subject::kOtherMembers);
+  plan.warnings.insert(plan.warnings.begin(), warning);
   const bool is_asked = request.confirm || !request.change.confirmed_plan.empty();
-  if (members.is_member_running || !is_asked) rehearsed.lasting_warnings.push_back(members.warning);
+  if (members.is_member_running || !is_asked) rehearsed.lasting_warnings.push_back(warning);
 }
 
 }  // namespace rescue::session
