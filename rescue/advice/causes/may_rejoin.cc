@@ -118,12 +118,8 @@ Status CheckIdentity(const RejoinFacts& facts) {
 }
 
 Status CheckIsReplaceable(const RejoinFacts& facts) {
-  if (ListedMemberVotes(facts) && std::ranges::none_of(facts.others, VotesInRaft)) {
-    return RefuseRejoin(
-        "only-member", "this is the only member, so there is no cluster to copy the data from",
-        "run `etcd-rescue diagnose` to find out how to repair this member from its own data. If "
-        "the cluster runs on other machines, specify one of its members with --endpoints");
-  }
+  if (ListedMemberVotes(facts) && std::ranges::none_of(facts.others, VotesInRaft))
+    return RefuseOnlyMember();
   if (!facts.is_healthy.is_yes() || facts.is_raft_learner.is_yes()) return {};
   return RefuseRejoin("member-healthy",
                       fmt::format("{} is a healthy member with the same data as the others",
@@ -369,6 +365,13 @@ Status MayRejoinOnNode(const RejoinFacts& facts) {
     return RefuseRejoin("force-new-cluster", forces->reason, "", ThenRejoin(facts, forces->cure));
   }
   return {};
+}
+
+std::unexpected<Error> RefuseOnlyMember() {
+  return RefuseRejoin(
+      "only-member", "this is the only member, so there is no cluster to copy the data from",
+      "run `etcd-rescue diagnose` to find out how to repair this member from its own data. If "
+      "the cluster runs on other machines, specify one of its members with --endpoints");
 }
 
 Status CheckNewMemberCanStart(const Observations& observations) {

@@ -115,6 +115,8 @@ Status MayRejoinOnNode(const RejoinFacts& facts);
 // only those of MayRejoinOnNode remain.
 Status MayRejoin(const RejoinFacts& facts);
 
+std::unexpected<Error> RefuseOnlyMember();
+
 // Refuses with "etcd-cannot-start" if the node has an obstacle that a replacement does not remove.
 Status CheckNewMemberCanStart(const Observations& observations);
 

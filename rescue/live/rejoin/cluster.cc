@@ -72,7 +72,7 @@ std::unexpected<Error> NoneToJoin(const std::vector<Contact>& contacts, const Lo
     problems.push_back(Printable(contact.endpoint) +
                        (contact.status ? " has no leader" : ": " + contact.status.error().message));
   }
-  if (problems.empty()) return OnlyMember();
+  if (problems.empty()) return causes::RefuseOnlyMember();
   if (has_response) return NoCluster("no-leader", problems);
   Error error = NoCluster("no-cluster", problems).error();
   error.message = fmt::format("rejoin: no member answered at {}", fmt::join(problems, ", or at "));

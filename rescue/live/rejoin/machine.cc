@@ -214,7 +214,7 @@ Result<std::vector<std::string>> FindEndpoints(const Request& request, const Mac
   std::set<std::string> endpoints(machine.recorded_endpoints.begin(),
                                   machine.recorded_endpoints.end());
   if (others.empty() && endpoints.empty()) {
-    if (local.has_data && !local.peer_urls.empty()) return OnlyMember();
+    if (local.has_data && !local.peer_urls.empty()) return causes::RefuseOnlyMember();
     return NoEndpoints("neither the data nor the node's configuration lists another member");
   }
   const std::string why_not = live::WhyNotProbed(machine.target, local.peer_urls);

@@ -157,13 +157,6 @@ bool HasQuorumWithOneMoreVoter(const causes::RejoinFacts& facts) {
   return std::cmp_greater(2 * LiveVoters(facts).size(), voters);
 }
 
-std::unexpected<Error> OnlyMember() {
-  return Fail(ErrorKind::kRefused, "only-member",
-              "rejoin: this is the only member, so there is no cluster to copy the data from",
-              "run `etcd-rescue diagnose` to find out how to repair this member from its own data. "
-              "If the cluster runs on other machines, specify one of its members with --endpoints");
-}
-
 Result<Plan> MakePlan(const LocalMember& local, const Cluster& cluster, Health health) {
   const ClusterMember* const own = FindOwnMember(local, cluster);
   const std::uint64_t own_id = own != nullptr ? own->member.id : 0;

@@ -63,6 +63,4 @@ bool HasQuorumWithOneMoreVoter(const causes::RejoinFacts& facts);
 // for it. Errors: those of causes::MayRejoin; kUsage "no-peer-url".
 Result<Plan> MakePlan(const LocalMember& local, const Cluster& cluster, Health health);
 
-std::unexpected<Error> OnlyMember();
-
 }  // namespace rescue::rejoin
