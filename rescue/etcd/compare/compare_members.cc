@@ -129,18 +129,15 @@ class Ranker {
   }
 
   std::uint64_t PositionOf(std::size_t number, const Numbers& history) const {
-    const auto reached = [](const Copy& it) {
-      return std::max(it.last_index, it.consistent_index);
-    };
     const Copy& copy = copies_[number];
-    std::uint64_t position = reached(copy);
+    std::uint64_t position = LastEntryOf(copy);
     // The term is unknown for a database that is ahead of its WAL, and for one of etcd 3.4.
     if (copy.last_term == 0 || position > copy.last_index) return position;
     for (const std::size_t i : history) {
       const Copy& other = copies_[i];
-      if (other.last_term <= copy.last_term || reached(other) == 0) continue;
-      const std::uint64_t conflict = FirstConflict(copy, other).value_or(reached(other));
-      position = std::min(position, Excess(std::min(conflict, reached(other)), 1));
+      if (other.last_term <= copy.last_term || LastEntryOf(other) == 0) continue;
+      const std::uint64_t conflict = FirstConflict(copy, other).value_or(LastEntryOf(other));
+      position = std::min(position, Excess(std::min(conflict, LastEntryOf(other)), 1));
     }
     return position;
   }
@@ -163,10 +160,6 @@ class Ranker {
       if (!base || other.consistent_index > copies_[*base].consistent_index) base = i;
     }
     return base;
-  }
-
-  std::uint64_t RepairLoss(std::size_t copy) const {
-    return standing(copy).base ? 0 : copies_[copy].repair_loss.value_or(0);
   }
 
   bool IsRepairLossKnown(std::size_t copy) const {
@@ -198,7 +191,7 @@ class Ranker {
             .has_no_alarm = !HasCorruptAlarm(copy, copies_),
             .is_kept_current = IsKeptCurrent(number, history),
             .is_repair_loss_known = IsRepairLossKnown(number),
-            .position_after_repair = Excess(standing(number).position, RepairLoss(number)),
+            .position_after_repair = Excess(standing(number).position, result_.RepairLoss(number)),
             .is_intact = copy.damage.empty(),
             .last_term = copy.last_term,
             .last_index = copy.last_index,
@@ -301,8 +294,8 @@ class Ranker {
     return std::ranges::count_if(histories, [&](const Numbers& rival) {
       const Parting& parting = Between(rival.front(), history.front());
       const bool is_outweighed_by_repair =
-          RepairLoss(rival.front()) > 0 && !parting.first.is_restore &&
-          Excess(parting.first.total_writes, RepairLoss(rival.front())) <=
+          result_.RepairLoss(rival.front()) > 0 && !parting.first.is_restore &&
+          Excess(parting.first.total_writes, result_.RepairLoss(rival.front())) <=
               parting.second.total_writes;
       return IsCandidate(rival.front()) && IsListedFirst(parting) && !is_outweighed_by_repair;
     });
@@ -320,10 +313,10 @@ class Ranker {
             .is_not_outvoted = notes_.suspicions[best] != Suspicion::kOutvoted,
             .has_no_alarm = notes_.suspicions[best] != Suspicion::kCorruptAlarm,
             .histories_not_preferred = std::ssize(histories) - CountBetter(history, histories),
-            .has_lossless_repair = IsRepairLossKnown(best) && RepairLoss(best) == 0,
+            .has_lossless_repair = IsRepairLossKnown(best) && result_.RepairLoss(best) == 0,
             .serves = Serves(history),
             .was_rescued = copies_[best].was_rescued,
-            .writes_after_repair = Excess(standing(best).writes, RepairLoss(best)),
+            .writes_after_repair = Excess(standing(best).writes, result_.RepairLoss(best)),
             .is_member = !copies_[best].removed,
             .members = CountMembers(history),
             .is_intact = copies_[best].damage.empty(),

@@ -71,6 +71,10 @@ struct Comparison {
   bool CanBeKept(std::size_t copy) const {
     return survivors[copy].usable() && (!survivors[copy].is_beyond_repair || standings[copy].base);
   }
+  // The writes that its own repair is known to lose.
+  std::uint64_t RepairLoss(std::size_t copy) const {
+    return standings[copy].base ? 0 : survivors[copy].repair_loss.value_or(0);
+  }
   // The copies of one history, best first.
   std::vector<std::size_t> History(std::size_t number) const;
 };

@@ -323,8 +323,7 @@ std::vector<Holders> FindHolders(const Comparison& comparison, std::size_t kept,
 // Returns an empty string if keeping this copy loses nothing, not even by its own repair.
 std::string DescribeKeeping(const Comparison& comparison, std::size_t kept) {
   const Copy& copy = comparison.survivors[kept];
-  const std::uint64_t by_repair =
-      comparison.standings[kept].base ? 0 : copy.repair_loss.value_or(0);
+  const std::uint64_t by_repair = comparison.RepairLoss(kept);
   const std::vector<Holders> holders = FindHolders(comparison, kept);
   if (holders.size() == 1 && by_repair == 0 &&
       (holders[0].needs_consent || comparison.needs_choice)) {
@@ -417,8 +416,7 @@ std::vector<Choice> ListChoices(const Comparison& comparison) {
     if (!comparison.CanBeKept(copy)) continue;
     // A copy is no choice of its own if a better one has all of its writes.
     const bool is_contained = std::ranges::any_of(choices, [&](const Choice& better) {
-      const bool is_whole = comparison.survivors[better.kept].repair_loss.value_or(0) == 0 ||
-                            comparison.standings[better.kept].base;
+      const bool is_whole = comparison.RepairLoss(better.kept) == 0;
       const bool is_open =
           comparison.needs_choice && NeedsChoice(comparison.Between(better.kept, copy));
       return comparison.standings[copy].writes == 0 || comparison.standings[copy].is_outvoted ||

@@ -59,11 +59,12 @@ std::optional<RevisionBump> FindBumpByShiftedWrite(const Copy& copy, const Copy&
   return RevisionBump{last_before, last_before + size};
 }
 
-}  // namespace
-
+// Whether their revisions are too close for a bump by kRevisionUnit to lie between them.
 bool AreInOneUnit(const Copy& a, const Copy& b) {
   return std::max(a.revision, b.revision) - std::min(a.revision, b.revision) < kRevisionUnit / 2;
 }
+
+}  // namespace
 
 RevisionScale ScaleBeside(const Copy& copy, const Copy& other) {
   RevisionScale scale = WithoutWholeUnits(copy);

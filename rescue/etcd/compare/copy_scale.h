@@ -9,9 +9,6 @@ namespace rescue::etcd {
 // is known to lack it, because two copies that share it may estimate its size differently.
 RevisionScale ScaleBeside(const Copy& copy, const Copy& other);
 
-// Whether their revisions are too close for a bump by kRevisionUnit to lie between them.
-bool AreInOneUnit(const Copy& a, const Copy& b);
-
 // Whether `copy` has a bump that `other` has not taken part in.
 bool HasOwnBump(const Copy& copy, const Copy& other);
 
