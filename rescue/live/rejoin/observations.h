@@ -3,10 +3,18 @@
 
 #include "rescue/advice/causes/rejoin_observations.h"
 #include "rescue/advice/node/node.h"
-#include "rescue/live/rejoin/etcd_api.h"
+#include "rescue/live/cluster/etcd_client.h"
 #include "rescue/live/rejoin/raft_roles.h"
 
 namespace rescue::rejoin {
+
+using live::Credentials;
+using live::EtcdClient;
+using live::EtcdSaid;
+using live::IsAccessError;
+using live::kEtcdError;
+using live::KeyHash;
+using live::MemberStatus;
 
 // What `rejoin` needs to know about its member besides the preconditions.
 struct LocalMember : causes::JoiningMember {

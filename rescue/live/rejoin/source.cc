@@ -1,5 +1,6 @@
 #include "rescue/live/rejoin/source.h"
 
+#include "rescue/common/base/step_list.h"
 #include "rescue/etcd/compare/read_keys.h"
 #include "rescue/live/cluster/member_hashes.h"
 
@@ -78,13 +79,10 @@ std::string NamesInGroup(const VoterGroup& group) {
 
 std::unexpected<Error> RefuseSource(const VoterGroup& source, const VoterGroup& other,
                                     std::string_view hint, Steps steps) {
-  Error error(ErrorKind::kRefused, "members-diverged",
-              fmt::format("rejoin: this member would copy the data of {}, which differs from that "
-                          "of {}",
-                          NamesInGroup(source), NamesInGroup(other)),
-              hint);
-  error.steps = std::move(steps);
-  return Fail(std::move(error));
+  const std::string message =
+      fmt::format("rejoin: this member would copy the data of {}, which differs from that of {}",
+                  NamesInGroup(source), NamesInGroup(other));
+  return WithSteps(Fail(ErrorKind::kRefused, "members-diverged", message, hint), std::move(steps));
 }
 
 }  // namespace

@@ -148,6 +148,22 @@ void SayCure(const causes::Cause& cause, Description& description) {
   }
 }
 
+std::string DescribeRefusal(const RefusedWay& way) {
+  const std::string name = Printable(way.source.name());
+  if (way.needs_master_secret()) {
+    return fmt::format(
+        "More data can be recovered with {}, but a secret that was sealed without a PIN may not "
+        "use it.",
+        name);
+  }
+  return fmt::format(
+      "{}: {}.",
+      way.source.is_own_data()
+          ? "The recommended repair was refused"
+          : name + (way.source.merges() ? " cannot be merged" : " cannot be restored"),
+      ForPeople(way.reason).message);
+}
+
 // ---- a majority, which is the last answer, and so has the steps ----
 
 // "cp-0 (LUN 1) and cp-2 (LUN 2)"
@@ -419,22 +435,6 @@ Description DescribeSituation(const Situation& situation) {
     description.notice.push_back(Text(Capitalized(std::move(line)) + ".", Style::kWarn));
   }
   return description;
-}
-
-std::string DescribeRefusal(const RefusedWay& way) {
-  const std::string name = Printable(way.source.name());
-  if (way.needs_master_secret()) {
-    return fmt::format(
-        "More data can be recovered with {}, but a secret that was sealed without a PIN may not "
-        "use it.",
-        name);
-  }
-  return fmt::format(
-      "{}: {}.",
-      way.source.is_own_data()
-          ? "The recommended repair was refused"
-          : name + (way.source.merges() ? " cannot be merged" : " cannot be restored"),
-      ForPeople(way.reason).message);
 }
 
 bool IsMajorityUnsafeToBoot(const Situation& situation) {

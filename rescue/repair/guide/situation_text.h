@@ -6,7 +6,6 @@
 namespace rescue::guide {
 
 Description DescribeSituation(const Situation& situation);
-std::string DescribeRefusal(const RefusedWay& way);
 
 bool IsMajorityUnsafeToBoot(const Situation& situation);
 // A disk here may be a copy, so its member's machine may be running as well as any other.
