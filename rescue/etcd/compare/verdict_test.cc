@@ -79,7 +79,8 @@ TEST_CASE("OneSnapshotOnEveryNodeIsNoRestoreToUndo") {
 }
 
 TEST_CASE("ARestoreThatWasSetAsideIsNotUndoneAgain") {
-  const Parting parting = {.first = {.may_be_restore = true}, .second = {}};
+  Parting parting;
+  parting.first.may_be_restore = true;
   CHECK(NeedsConsent(JudgeLoss(parting)));
   CHECK_FALSE(NeedsConsent(JudgeLoss(parting, {.was_set_aside = true})));
 
@@ -90,8 +91,10 @@ TEST_CASE("ARestoreThatWasSetAsideIsNotUndoneAgain") {
 
 // A member whose keys cannot be read, beside a cluster that has gone on.
 Parting WithoutKeys() {
-  return {.first = {.writes = WriteCount::Unknown()},
-          .second = {.writes = {10, 10}, .total_writes = 100}};
+  Parting parting;
+  parting.first = {.writes = WriteCount::Unknown()};
+  parting.second = {.writes = {10, 10}, .total_writes = 100};
+  return parting;
 }
 
 TEST_CASE("AMissingDatabaseNeedsConsentUnlessOtherEvidenceCoversIt") {
