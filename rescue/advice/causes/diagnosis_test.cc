@@ -681,7 +681,7 @@ TEST_CASE("CodesAndMessagesAreUnique") {
   std::set<std::string_view> seen;
   for (const Row& row : AllRows()) {
     CHECK(seen.insert(row.code).second);
-    for (const Message& message : row.messages) CHECK(seen.insert(message.text).second);
+    for (const std::string_view message : row.messages) CHECK(seen.insert(message).second);
   }
 }
 

@@ -55,8 +55,8 @@ std::string_view Match(std::string_view message, std::string_view line) {
 
 std::string FindInLog(const Row& row, std::span<const std::string> lines) {
   if (std::ranges::all_of(lines, &std::string::empty)) return {};
-  for (const Message& message : row.messages) {
-    const auto pieces = PiecesOf(message.text);
+  for (const std::string_view message : row.messages) {
+    const auto pieces = PiecesOf(message);
     for (const std::string& line : lines | std::views::reverse) {
       const std::string_view match = MatchPieces(pieces, line);
       if (match.empty()) continue;

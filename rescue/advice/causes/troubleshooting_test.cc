@@ -1,69 +1,35 @@
-// The troubleshooting page is generated from the table of causes.
 #include <catch2/catch_test_macros.hpp>
-#include <cstdlib>
 #include <ranges>
 
 #include "rescue/advice/causes/table.h"
-#include "rescue/common/base/wrap.h"
 #include "tests/support/fixtures.h"
 
 namespace rescue::causes {
 namespace {
 
-constexpr std::size_t kPageWidth = 100;
-
-constexpr std::string_view kIntroduction = R"(# Troubleshooting
-
-Start with `etcd-rescue diagnose`, as root on the etcd node. It changes nothing, reports the cause,
-and prints the command to run next.
-
-Search this page for the message that etcd or its client printed; `N`, `M` and `...` stand for any
-text. Each cause has a code, which is `diagnosis.cause` in the output of `--json`. Of several,
-`diagnose` reports the most severe first, and equally severe ones in the order of this page. The
-errors of etcd-rescue itself are in [Error codes](errors.md).
-)";
-
-// Wraps prose, and sets commands off as code blocks.
-std::string Paragraphs(std::string_view text) {
-  std::string page;
-  for (const auto part : std::views::split(text, '\n')) {
-    const std::string_view line(part);
-    page += line.starts_with("    ")
-                ? fmt::format("\n{}\n", line)
-                : fmt::format("\n{}\n", fmt::join(Wrapped(line, kPageWidth), "\n"));
-  }
-  return page;
-}
-
-// The message has a line of its own, so that a search finds it whole.
-std::string Item(const Message& message) {
-  return fmt::format("- `{}`\n  {}\n", message.text,
-                     fmt::join(Wrapped(message.meaning, kPageWidth - 2), "\n  "));
-}
-
-std::string MakePage() {
-  std::string page(kIntroduction);
+TEST_CASE("TheTroubleshootingPageHasEveryCauseWithItsMessagesInOrder") {
+  std::vector<std::string> in_table;
   for (const Row& row : AllRows()) {
-    page += fmt::format("\n## {}\n{}", row.title,
-                        Paragraphs(fmt::format("Code `{}`. {}", row.code, row.cure)));
-    if (!row.messages.empty()) page += "\n";
-    for (const Message& message : row.messages) page += Item(message);
+    in_table.push_back(fmt::format("Code `{}`", row.code));
+    // A message has a line of its own, so that a search finds it whole.
+    for (const auto message : row.messages) in_table.push_back(fmt::format("- `{}`", message));
   }
-  for (const OtherMessage& other : OtherMessages()) {
-    if (!other.title.empty())
-      page += fmt::format("\n## {}\n{}\n", other.title, Paragraphs(other.advice));
-    page += Item(other.message);
-  }
-  return page;
-}
 
-TEST_CASE("TheTroubleshootingPageHasEveryMessageOfTheTable") {
-  const std::string path = testing::FixturePath("../../rescue/manual/troubleshooting.md").string();
-  // ETCD_RESCUE_UPDATE_GOLDEN=1 rewrites the page.
-  if (std::getenv("ETCD_RESCUE_UPDATE_GOLDEN") != nullptr) {
-    testing::WriteFileBytes(path, AsBytes(MakePage()));
+  const Bytes page =
+      testing::ReadFileBytes(testing::FixturePath("../../rescue/manual/troubleshooting.md"));
+  std::vector<std::string> on_page;
+  bool is_cause = false;  // The last sections explain messages that point to no cause.
+  for (const auto part : std::views::split(AsText(page), '\n')) {
+    const std::string_view line(part);
+    if (line.starts_with("## ")) is_cause = false;
+    if (line.starts_with("Code `")) {
+      is_cause = true;
+      on_page.emplace_back(line.substr(0, line.find('.')));
+    } else if (is_cause && line.starts_with("- `")) {
+      on_page.emplace_back(line);
+    }
   }
-  CHECK(AsText(testing::ReadFileBytes(path)) == MakePage());
+  CHECK(on_page == in_table);
 }
 
 TEST_CASE("PlaceholdersInAMessageMatchAnyText") {

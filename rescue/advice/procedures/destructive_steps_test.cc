@@ -227,9 +227,9 @@ std::vector<Trouble> AllTroubles() {
         AddCopy(seen);
       }};
   for (const causes::Row& row : causes::AllRows()) {
-    for (const causes::Message& message : row.messages) {
-      troubles.emplace_back([&message](Observations& seen) {
-        seen.log.last_fatal = message.text;
+    for (const std::string_view message : row.messages) {
+      troubles.emplace_back([message](Observations& seen) {
+        seen.log.last_fatal = message;
         seen.log.lines = {seen.log.last_fatal};
       });
     }

@@ -26,9 +26,9 @@ void ShortenLog(Command& command) {
   std::vector<std::string> newest_first;
   for (const std::string& line : command.observed.log.lines | std::views::reverse) {
     for (const causes::Row& row : causes::AllRows()) {
-      for (const causes::Message& message : row.messages) {
-        const std::string_view match = causes::Match(message.text, line);
-        if (!match.empty() && seen.insert(message.text).second) newest_first.emplace_back(match);
+      for (const std::string_view message : row.messages) {
+        const std::string_view match = causes::Match(message, line);
+        if (!match.empty() && seen.insert(message).second) newest_first.emplace_back(match);
       }
     }
   }

@@ -71,7 +71,7 @@ def code_expressions(text: str, functions: set[tuple[str, int]]) -> Iterator[str
 def find_codes(repository: str) -> dict[str, str]:
     """Returns each code with a file that reports it. A number in a code is written as N."""
     sources = read_sources(repository)
-    # The codes of causes are not errors; troubleshooting.md is generated from their table.
+    # The codes of causes are not errors; troubleshooting.md lists them.
     sources = {name: text for name, text in sources.items() if not re.match("rescue/advice/causes/(?!may_)", name)}
     headers = "".join(text for name, text in sources.items() if name.endswith(".h"))
     shared_functions = set(functions_with_code(headers))
