@@ -85,7 +85,7 @@ std::optional<Key> KeyDecoder::Push(std::byte byte) {
     // A second ESC: the first one was the key.
     const auto first = Timeout();
     sequence_ = kEscape;
-    missing_ = 0;
+    received_ = 0;
     return first;
   }
   if (!sequence_.empty()) return PushEscape(static_cast<char>(c));
@@ -126,22 +126,20 @@ std::optional<Key> KeyDecoder::PushEscape(char c) {
 }
 
 std::optional<Key> KeyDecoder::PushPlain(unsigned char c) {
-  if (missing_ > 0) {
-    if ((c & 0xC0U) == 0x80) {
-      character_ = (character_ << 6U) | (c & 0x3FU);
-      if (--missing_ > 0) return std::nullopt;
-      return Key{Key::Kind::kCharacter, character_};
-    }
-    missing_ = 0;  // broken off; this byte begins anew
+  const auto byte = static_cast<char>(c);
+  if (received_ > 0 && ContinuesCharacter(byte)) {
+    character_.at(received_++) = byte;
+    if (received_ < CharacterSize(character_.front())) return std::nullopt;
+    std::string_view bytes(character_.data(), std::exchange(received_, 0));
+    const auto character = TakeCharacter(bytes);
+    return character ? std::optional(Key{Key::Kind::kCharacter, *character}) : std::nullopt;
   }
+  received_ = 0;  // A character that was broken off is dropped.
   after_return_ = c == '\r';
   if (const auto key = PlainKey(c)) return key;
   if (c < ' ') return std::nullopt;
   if (c < 0x80) return Key{Key::Kind::kCharacter, c};
-  if (c >= 0xC2 && c < 0xF5) {
-    missing_ = c >= 0xF0 ? 3 : c >= 0xE0 ? 2 : 1;
-    character_ = c & (0x3FU >> static_cast<unsigned>(missing_));
-  }
+  if (CharacterSize(byte) > 1) character_.at(received_++) = byte;
   return std::nullopt;
 }
 

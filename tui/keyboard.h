@@ -4,6 +4,7 @@
 
 #include "rescue/common/base/base.h"
 #include "rescue/common/base/secret_bytes.h"
+#include "rescue/common/base/text_encoding.h"
 
 namespace rescue::tui {
 
@@ -58,8 +59,8 @@ class KeyDecoder {
   std::optional<Key> PushPlain(unsigned char c);
 
   std::string sequence_;  // from ESC on; never part of typed text
-  char32_t character_ = 0;
-  int missing_ = 0;  // bytes of a UTF-8 character
+  std::array<char, kLongestCharacter> character_{};  // in UTF-8
+  std::size_t received_ = 0;  // of its bytes
   bool after_return_ = false;
 };
 

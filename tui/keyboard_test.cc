@@ -60,6 +60,9 @@ TEST_CASE("CharactersComeWhole") {
         std::vector{Key{Key::Kind::kCharacter, U'a'}, Key{Key::Kind::kCharacter, U'\u00e4'}});
   CHECK(Decode("\xff\x80z") == std::vector{Key{Key::Kind::kCharacter, U'z'}});
   CHECK(Decode("\xc3q") == std::vector{Key{Key::Kind::kCharacter, U'q'}});
+  CHECK(Decode("\xf0\x9f\x94\x91") == std::vector{Key{Key::Kind::kCharacter, U'\U0001f511'}});
+  // An overlong Enter, a surrogate, and a value beyond Unicode.
+  CHECK(Decode("\xe0\x80\x8d\xed\xa0\x80\xf4\x90\x80\x80").empty());
 }
 
 TEST_CASE("PasteAndCursorReportsAreTold") {

@@ -135,7 +135,7 @@ def debian_licence(name: str, version: str) -> str:
 
 def spdx_licence(debian: str) -> str:
     """The same in SPDX's names; NOASSERTION for texts that it has no exact name for."""
-    same = ("MIT", "0BSD", "BSD-2-Clause", "BSD-3-Clause", "Apache-2.0", "Zlib", "ISC", "curl", "GPL-2.0-only")
+    same = ("MIT", "0BSD", "BSD-2-Clause", "BSD-3-Clause", "Apache-2.0", "BSL-1.0", "Zlib", "ISC", "curl", "GPL-2.0-only")
     names = {"Expat": "MIT", "BSD-2-clause": "BSD-2-Clause", "BSD-3-clause": "BSD-3-Clause", **{name: name for name in same}}
     parts = re.split(r" (or|and) ", debian)
     for place, name in enumerate(parts):

@@ -30,6 +30,7 @@ std::vector<std::string> SplitAt(std::string_view text, char separator);
 
 // The commands of a shell's text, or of a systemd unit's line, each as its words: quotes,
 // backslashes, comments, $NAME, ${NAME} and $@. What only a running shell knows stays as it is.
+// wordexp refuses `;`, line breaks and `$(...)`, and would expand patterns on the wrong machine.
 std::vector<std::vector<std::string>> SplitCommands(std::string_view text,
                                                     const Variables& variables);
 

@@ -52,12 +52,12 @@ std::size_t DecodeUtf16(ByteView text, std::endian order, std::span<std::byte> i
   };
   const auto units =
       std::views::iota(std::size_t{0}, text.size() / 2) | std::views::transform(unit_at);
-  char* const start = reinterpret_cast<char*>(into.data());
+  char* const start = reinterpret_cast<char*>(into.first(RoomForUtf8(text.size())).data());
   char* end = start;
   for (auto unit = units.begin(); unit != units.end();) {
     // utfcpp's checked functions would throw a part of the text, which may be a secret.
-    const bool is_pair = unit + 1 != units.end() && utf8::internal::is_lead_surrogate(unit[0]) &&
-                         utf8::internal::is_trail_surrogate(unit[1]);
+    const bool is_pair =
+        unit + 1 != units.end() && (unit[0] & 0xFC00U) == 0xD800 && (unit[1] & 0xFC00U) == 0xDC00;
     end = is_pair ? utf8::unchecked::utf16to8(unit, unit + 2, end)
                   : utf8::unchecked::append(*unit, end);
     unit += is_pair ? 2 : 1;
@@ -140,11 +140,11 @@ std::string LowerCase(std::string text) {
 }
 
 std::size_t CharacterSize(char first) {
-  const auto length = utf8::internal::sequence_length(&first);
-  return length == 0 ? 1 : static_cast<std::size_t>(length);
+  const auto ones = static_cast<std::size_t>(std::countl_one(static_cast<unsigned char>(first)));
+  return ones >= 2 && ones <= kLongestCharacter ? ones : 1;
 }
 
-bool ContinuesCharacter(char byte) { return utf8::internal::is_trail(byte); }
+bool ContinuesCharacter(char byte) { return std::countl_one(static_cast<unsigned char>(byte)) == 1; }
 
 std::optional<char32_t> TakeCharacter(std::string_view& text) {
   const std::string_view bytes = text.substr(0, CharacterSize(text.front()));
@@ -155,7 +155,7 @@ std::optional<char32_t> TakeCharacter(std::string_view& text) {
 }
 
 std::size_t EncodeUtf8(char32_t character, std::span<std::byte> into) {
-  char* const start = reinterpret_cast<char*>(into.data());
+  char* const start = reinterpret_cast<char*>(into.first(kLongestCharacter).data());
   return static_cast<std::size_t>(utf8::unchecked::append(character, start) - start);
 }
 

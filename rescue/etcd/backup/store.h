@@ -84,7 +84,7 @@ std::vector<StoreObject> ChooseOlderSnapshots(const Store& store, std::string_vi
 std::string NameBelow(std::string_view named, std::string_view root, std::string_view path);
 
 // Everything below `root`, which may be an archive (backup_files.h), and which the operator has named so; links are not followed, hidden folders
-// and what lies more than eight folders down are left alone. Errors: "not-found" (kUsage);
+// and what lies more than 16 folders down are left alone. Errors: "not-found" (kUsage);
 // "store-too-large" (kRefused): more than a million entries.
 Result<Catalogue> ListStore(const FileView& view, std::string_view root,
                             std::string_view named = {});

@@ -1,5 +1,5 @@
 // One rule for every strategy: a plan that drops anything that this disk shows to be acknowledged
-// needs --accept-loss, and states the loss as writes and keys. Private to this library.
+// needs --accept-loss, and states the loss as writes and keys.
 #pragma once
 
 #include "rescue/etcd/plan/plan.h"

@@ -1,4 +1,4 @@
-// What the strategies share. Private to this library.
+// What the strategies share.
 #pragma once
 
 #include "rescue/common/base/base.h"

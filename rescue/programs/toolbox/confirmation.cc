@@ -3,7 +3,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <bit>
 
 #include "rescue/common/base/json.h"
 #include "rescue/common/base/text_encoding.h"
@@ -17,14 +16,6 @@ constexpr std::string_view kEndKeys = "\n\x03\x04";  // Enter, Ctrl-C, Ctrl-D
 constexpr char kControlU = 0x15;
 constexpr char kDelete = 0x7f;
 constexpr std::string_view kHidden = "(pasted text is not shown)";
-
-int LeadingOnes(char byte) { return std::countl_one(static_cast<unsigned char>(byte)); }
-
-// Returns the length of the UTF-8 sequence that starts with this byte, or 1 if none does.
-std::size_t SequenceLength(char first) {
-  const int ones = LeadingOnes(first);
-  return ones >= 2 && ones <= 4 ? static_cast<std::size_t>(ones) : 1;
-}
 
 // Returns the columns that a character takes, or 0 for a control character or invalid UTF-8.
 std::size_t Columns(std::string_view character) {
@@ -96,12 +87,12 @@ bool ConfirmationLine::MustHide(std::string_view input) const {
 }
 
 std::string ConfirmationLine::Append(char byte) {
-  std::string echo = LeadingOnes(byte) == 1 ? "" : ShowPending();
+  std::string echo = ContinuesCharacter(byte) ? "" : ShowPending();
   const std::size_t before = text_.size();
   text_.Add(std::string_view(&byte, 1));
   if (text_.size() == before) return echo;  // the line is full
   ++pending_;
-  if (pending_ == SequenceLength(text_.text()[text_.size() - pending_])) echo += ShowPending();
+  if (pending_ == CharacterSize(text_.text()[text_.size() - pending_])) echo += ShowPending();
   return echo;
 }
 

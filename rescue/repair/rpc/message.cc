@@ -63,12 +63,14 @@ bool IsMasterSecret(std::string_view value) {
 // age's armor is text already, so it needs no base64. Unlike base64, it has dashes.
 bool IsArmor(ByteView value) { return AsText(value).contains('-') && secret::IsEncrypted(value); }
 
-// The number in the \uXXXX at `at`.
-std::optional<std::uint32_t> CodeUnit(std::string_view text, std::size_t at) {
-  std::array<std::byte, 2> bytes{};
-  const std::string_view escape = text.substr(std::min(at, text.size()), 6);
-  if (!escape.starts_with("\\u") || !DecodeHex(escape.substr(2), bytes)) return std::nullopt;
-  return std::to_integer<std::uint32_t>(bytes[0]) << 8 | std::to_integer<std::uint32_t>(bytes[1]);
+// Decodes the \uXXXX at the start of `text` as big-endian UTF-16, and returns how many there are.
+std::size_t DecodeEscapes(std::string_view text, std::span<std::byte> into) {
+  std::size_t count = 0;
+  while (text.starts_with("\\u") && DecodeHex(text.substr(2, 4), into.subspan(2 * count, 2))) {
+    text.remove_prefix(6);
+    ++count;
+  }
+  return count;
 }
 
 // A text of JSON without quotes and escapes, from one secret memory to another. It gets no longer.
@@ -76,20 +78,16 @@ SecretBytes Unescaped(std::string_view text) {
   constexpr std::string_view kLetters = "bfnrt";
   constexpr std::string_view kMeant = "\b\f\n\r\t";
   SecretBytes plain(text.size());
+  SecretBytes units(text.size());
   std::size_t size = 0;
   const auto put = [&](auto byte) { plain.Reveal()[size++] = static_cast<std::byte>(byte); };
   for (std::size_t at = 0; at < text.size(); ++at) {
     if (text[at] == '"') continue;
     if (text[at] != '\\') {
       put(text[at]);
-    } else if (auto code = CodeUnit(text, at)) {
-      at += 5;
-      const auto low = CodeUnit(text, at + 1);
-      if (*code >> 10 == 0xD800 >> 10 && low && *low >> 10 == 0xDC00 >> 10) {
-        code = 0x10000 + ((*code & 0x3FF) << 10) + (*low & 0x3FF);
-        at += 6;
-      }
-      size += EncodeUtf8(*code, plain.Reveal().subspan(size));
+    } else if (const std::size_t count = DecodeEscapes(text.substr(at), units.Reveal()); count > 0) {
+      size += DecodeUtf16(units.Reveal().first(2 * count), std::endian::big, plain.Reveal().subspan(size));
+      at += 6 * count - 1;
     } else if (++at < text.size()) {
       const std::size_t letter = kLetters.find(text[at]);
       put(letter == kLetters.npos ? text[at] : kMeant[letter]);

@@ -1,5 +1,7 @@
 #include "rescue/repair/rpc/shared_console.h"
 
+#include "rescue/common/base/text_encoding.h"
+
 #include <sys/random.h>
 
 namespace rescue::rpc {
@@ -103,13 +105,13 @@ bool ConsoleInput::AddToGreeting(std::byte byte, Sorted& sorted) {
 }
 
 bool ConsoleInput::IsNoise(unsigned char byte) {
-  const bool continues = (byte & 0xC0U) == 0x80;
+  const bool continues = ContinuesCharacter(static_cast<char>(byte));
   if (utf8_missing_ > 0) {
     utf8_missing_ = continues ? utf8_missing_ - 1 : 0;
     return !continues;
   }
   if (byte >= 0xC2 && byte < 0xF5) {
-    utf8_missing_ = byte >= 0xF0 ? 3 : byte >= 0xE0 ? 2 : 1;
+    utf8_missing_ = CharacterSize(static_cast<char>(byte)) - 1;
     return false;
   }
   // Ctrl-C, Ctrl-D, Backspace, Tab, Enter, Ctrl-L, Ctrl-U and Esc.

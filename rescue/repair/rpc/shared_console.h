@@ -46,7 +46,7 @@ class ConsoleInput {
   ConsoleToken bits_ = 0;
   std::size_t bit_count_ = 0;
   bool after_line_ = false;  // the last byte ended a greeting or a record
-  int utf8_missing_ = 0;
+  std::size_t utf8_missing_ = 0;
   std::int64_t read_at_ = 0;
   // A burst is input without a pause.
   bool burst_has_keys_ = false;
