@@ -79,9 +79,11 @@ std::string PlainText(std::string_view text) {
     plain.resize(DecodeUtf16(AsBytes(text), std::as_writable_bytes(std::span(plain))));
   }
   if (plain.starts_with(kUtf8Mark)) plain.erase(0, kUtf8Mark.size());
-  for (std::size_t at = plain.find("\r\n"); at != std::string::npos; at = plain.find("\r\n", at)) {
-    plain.erase(at, 1);
+  std::size_t size = 0;
+  for (std::size_t at = 0; at < plain.size(); ++at) {
+    if (plain[at] != '\r' || plain[at + 1] != '\n') plain[size++] = plain[at];
   }
+  plain.resize(size);
   if (plain.find('\n') == std::string::npos) std::ranges::replace(plain, '\r', '\n');
   return plain;
 }
