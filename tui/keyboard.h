@@ -58,9 +58,9 @@ class KeyDecoder {
   std::optional<Key> PushEscape(char c);
   std::optional<Key> PushPlain(unsigned char c);
 
-  std::string sequence_;  // from ESC on; never part of typed text
+  std::string sequence_;                             // from ESC on; never part of typed text
   std::array<char, kLongestCharacter> character_{};  // in UTF-8
-  std::size_t received_ = 0;  // of its bytes
+  std::size_t received_ = 0;                         // of its bytes
   bool after_return_ = false;
 };
 

@@ -71,7 +71,7 @@ void Decode(const json& value, std::vector<CommandOption>& options) {
   }
 }
 void Decode(const json& value, raftlog::Member& member);
-void Decode(const json& value, Step& step);
+void Decode(const json& value, Step& step) { step = ReadStep(value).value(); }
 template <typename T>
 void Decode(const json& value, std::vector<T>& list) {
   for (const json& item : value.get<std::vector<json>>()) Decode(item, list.emplace_back());
@@ -83,25 +83,6 @@ void Decode(const json& value, raftlog::Member& member) {
   Decode(value.at("peer_urls"), member.peer_urls);
   Decode(value.at("client_urls"), member.client_urls);
   Decode(value.at("learner"), member.is_learner);
-}
-
-void Decode(const json& value, Step& step) {
-  std::string sentence;
-  Decode(value.at("sentence"), sentence);
-  step.sentence = std::move(sentence);
-  // A command that we printed has no control characters, so this changes only a forged one.
-  step.command.shell = Escaped(value.at("command").get<std::string>());
-  std::string place;
-  Decode(value.at("place"), place);
-  if (place != "here") step.place = StepPlace::Other(std::move(place));
-  for (std::size_t number = 0; number < CountOf<Action>(); ++number) {
-    const auto action = static_cast<Action>(number);
-    if (value.at("action").get<std::string>() == Name(action)) step.action = action;
-  }
-  for (std::size_t number = 0; number < CountOf<Destroys>(); ++number) {
-    const auto destroys = static_cast<Destroys>(number);
-    if (value.value("destroys", "") == Name(destroys)) step.destroys = destroys;
-  }
 }
 
 }  // namespace
@@ -124,7 +105,7 @@ Result<MemberReport> ReadMemberReport(const json& document) {
       field = name;
       if (document.contains(name)) Decode(document.at(name), value);
     });
-  } catch (const json::exception&) {
+  } catch (const std::exception&) {
     return Fail(ErrorKind::kUsage, "bad-summary", field);
   }
   return report;

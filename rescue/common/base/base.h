@@ -59,6 +59,15 @@ constexpr std::string_view WordFor(Enum value, const std::string_view (&words)[k
   return words[static_cast<std::size_t>(value)];
 }
 
+// The enumerator whose Name() is `word`.
+template <typename Enum>
+std::optional<Enum> ParseName(std::string_view word) {
+  for (std::size_t number = 0; number < CountOf<Enum>(); ++number) {
+    if (Name(static_cast<Enum>(number)) == word) return static_cast<Enum>(number);
+  }
+  return std::nullopt;
+}
+
 // Byte buffers, views on them, and a bounded reader that cannot run past the end.
 
 using Bytes = std::vector<std::byte>;

@@ -1,7 +1,6 @@
 #include "rescue/common/base/step.h"
 
-#include <nlohmann/json.hpp>
-
+#include "rescue/common/base/json.h"
 #include "rescue/common/base/step_list.h"
 
 namespace rescue {
@@ -77,6 +76,20 @@ nlohmann::json ToJson(const Steps& steps) {
     if (step.destroys != Destroys::kNothing) array.back()["destroys"] = Name(step.destroys);
   }
   return array;
+}
+
+std::optional<Step> ReadStep(const nlohmann::json& stored) {
+  for (const char* const field : {"/place", "/command", "/sentence", "/action"}) {
+    if (!ValueAt(stored, field).is_string()) return std::nullopt;
+  }
+  const std::string place = TextAt(stored, "/place");
+  // A command that we printed has no control characters, so escaping changes only a forged one.
+  return Step{
+      .sentence = TextAt(stored, "/sentence"),
+      .command = Escaped(TextAt(stored, "/command")),
+      .place = place == "here" ? StepPlace() : StepPlace::Other(place),
+      .action = ParseName<Action>(TextAt(stored, "/action")).value_or(Action::kOther),
+      .destroys = ParseName<Destroys>(TextAt(stored, "/destroys")).value_or(Destroys::kNothing)};
 }
 
 }  // namespace rescue

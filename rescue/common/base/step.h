@@ -101,5 +101,8 @@ inline std::string TextOf(const Steps& steps) { return ProseOf(steps); }
 
 // An array of {"place", "command", "sentence", "action"}, with "destroys" where that applies.
 nlohmann::json ToJson(const Steps& steps);
+// Reads one element of that array, which is untrusted. Any place but "here" becomes kOther. Returns
+// nullopt if a field is missing or is no string.
+std::optional<Step> ReadStep(const nlohmann::json& stored);
 
 }  // namespace rescue

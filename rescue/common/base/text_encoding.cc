@@ -146,7 +146,9 @@ std::size_t CharacterSize(char first) {
   return ones >= 2 && ones <= kLongestCharacter ? ones : 1;
 }
 
-bool ContinuesCharacter(char byte) { return std::countl_one(static_cast<unsigned char>(byte)) == 1; }
+bool ContinuesCharacter(char byte) {
+  return std::countl_one(static_cast<unsigned char>(byte)) == 1;
+}
 
 std::optional<char32_t> TakeCharacter(std::string_view& text) {
   const std::string_view bytes = text.substr(0, CharacterSize(text.front()));

@@ -392,11 +392,8 @@ Result<Copy> ReadSummary(const json& document) {
     if (survivor.peer_urls.size() > kMaxOwnPeerUrls)
       return Fail(ErrorKind::kUsage, "bad-summary", field);
     survivor.partner_urls = document.value(field = "partner_urls", std::vector<std::string>());
-    const std::string origin = document.value(field = "origin", "");
-    for (std::size_t number = 0; number < CountOf<LogOrigin>(); ++number) {
-      if (origin == Name(static_cast<LogOrigin>(number)))
-        survivor.origin = static_cast<LogOrigin>(number);
-    }
+    survivor.origin =
+        ParseName<LogOrigin>(document.value(field = "origin", "")).value_or(LogOrigin::kUnknown);
     survivor.replaced_cluster = ParseHex16(document.value(field = "replaced_cluster", ""));
     survivor.has_logged_writes = document.value(field = "logged_writes", false);
     survivor.has_failed_guards = document.value(field = "failed_guards", false);

@@ -87,7 +87,8 @@ Status FetchJob(const std::string& to) {
   RETURN_IF_ERROR(CheckIsAppliance());
   const auto esp = secret::FindEsp();
   if (!esp) return {};
-  ASSIGN_OR_RETURN(const auto job, secret::ReadFromEsp(*esp, secret::kJobOnEsp, unattended::kLargestJob));
+  ASSIGN_OR_RETURN(const auto job,
+                   secret::ReadFromEsp(*esp, secret::kJobOnEsp, unattended::kLargestJob));
   if (!job) return {};
   // Whoever sees the name sees a whole job.
   return WriteWhole(to, *job, /*replace=*/true);

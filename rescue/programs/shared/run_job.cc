@@ -19,8 +19,9 @@ Result<std::optional<Bytes>> ReadInput() {
   const ssize_t size = ReadFrom(STDIN_FILENO, text);
   if (size < 0) return FailErrno("read", "standard input", errno);
   if (static_cast<std::uint64_t>(size) > unattended::kLargestJob) {
-    return Fail(ErrorKind::kUsage, "bad-job",
-                "standard input is larger than the limit of " + FormatSize(unattended::kLargestJob));
+    return Fail(
+        ErrorKind::kUsage, "bad-job",
+        "standard input is larger than the limit of " + FormatSize(unattended::kLargestJob));
   }
   text.resize(static_cast<std::size_t>(size));
   return std::optional(std::move(text));

@@ -22,9 +22,8 @@ struct SaveCommand {
         });
   }
   Result<std::string> Save(const datadir::Target& target, Looking& looking, Found& found) const {
-    ASSIGN_OR_RETURN(
-        const auto saved,
-        session::SaveSnapshot(target, {out, !places.request.quick}, looking.Progress()));
+    ASSIGN_OR_RETURN(const auto saved, session::SaveSnapshot(target, {out, !places.request.quick},
+                                                             looking.Progress()));
     found.TakeAll(saved);
     return fmt::format("{} written", saved.out);
   }

@@ -34,8 +34,8 @@ std::function<int(const Typed&)> Own(CLI::App& command) {
 extern const Command kDiagnoseCommand, kInspectCommand, kPlanCommand, kApplyCommand, kVerifyCommand,
     kUndoCommand, kRejoinCommand, kNextCommand, kReportCommand, kCheckCommand, kDeletedCommand,
     kHashCommand, kStatusCommand, kMembersCommand, kKeysCommand, kCompareCommand, kBackupsCommand,
-    kSnapshotSaveCommand, kInitializeCommand, kWizardCommand, kDisksCommand, kReadStoreCommand, kRunCommand, kServeCommand,
-    kSealSecretCommand, kDeriveKeyCommand;
+    kSnapshotSaveCommand, kInitializeCommand, kWizardCommand, kDisksCommand, kReadStoreCommand,
+    kRunCommand, kServeCommand, kSealSecretCommand, kDeriveKeyCommand;
 
 inline constexpr const char* kOutput = "Output";
 // The group of the options that are declared after this; those for experts only --help-all shows.

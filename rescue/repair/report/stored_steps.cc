@@ -15,21 +15,10 @@ json ArrayAt(const json& document, const char* place) {
   return value.is_array() ? value : json::array();
 }
 
-Action StoredAction(const json& stored) {
-  const std::string name = rescue::TextAt(stored, "/action");
-  for (std::size_t i = 0; i < CountOf<Action>(); ++i) {
-    if (const auto action = static_cast<Action>(i); Name(action) == name) return action;
-  }
-  return Action::kOther;
-}
-
 // "steps" has neither the kind of a step's place nor its layout. Those are the ones with which the
 // step renders as the next lines of `text`, which are then removed.
-std::optional<Step> RestoreStep(const json& stored, std::string_view& text) {
-  Step step = {.sentence = rescue::TextAt(stored, "/sentence"),
-               .command = rescue::TextAt(stored, "/command"),
-               .action = StoredAction(stored)};
-  const std::string place = rescue::TextAt(stored, "/place");
+std::optional<Step> RestoreLayout(Step step, std::string_view& text) {
+  const std::string place = step.place.name;
   for (const StepPlace& candidate : {StepPlace(), StepPlace::Here(), StepPlace::There(),
                                      StepPlace::On(place), StepPlace::Other(place)}) {
     for (const bool is_one_line : {false, true}) {
@@ -54,20 +43,20 @@ Steps VerbatimSteps(std::string_view text) {
 }
 
 // Returns steps that are rendered as exactly `text`. Earlier releases stored nothing but that.
-Steps RestoreItem(const std::vector<json>& stored, std::string_view text) {
+Steps RestoreItem(const Steps& stored, std::string_view text) {
   Steps steps;
   std::string_view rest = text;
-  for (const json& one : stored) {
-    if (auto step = RestoreStep(one, rest)) steps.push_back(*std::move(step));
+  for (const Step& one : stored) {
+    if (auto step = RestoreLayout(one, rest)) steps.push_back(*std::move(step));
   }
   return TextOf(steps) == text ? steps : VerbatimSteps(text);
 }
 
 // Returns whether the item starts etcd, or waits for its start.
-bool IsStart(const std::vector<json>& stored, std::string_view text) {
+bool IsStart(const Steps& stored, std::string_view text) {
   if (!stored.empty()) {
-    return std::ranges::any_of(stored, [](const json& step) {
-      return StoredAction(step) == Action::kStart || StoredAction(step) == Action::kWait;
+    return std::ranges::any_of(stored, [](const Step& step) {
+      return step.action == Action::kStart || step.action == Action::kWait;
     });
   }
   // The wording of earlier releases can no longer change.
@@ -80,16 +69,15 @@ bool IsStart(const std::vector<json>& stored, std::string_view text) {
 std::vector<Steps> StepsOf(const KeptReport& report, bool runs) {
   json texts = ArrayAt(report.document, "/next_steps");
   if (texts.empty()) texts = ArrayAt(report.document, "/plan/next_steps");
-  std::map<json, std::vector<json>> by_item;
-  for (json& step : ArrayAt(report.document, "/steps")) {
-    if (!step.contains("item")) continue;
-    std::vector<json>& item = by_item[step.at("item")];
-    item.push_back(std::move(step));
+  std::map<std::uint64_t, Steps> by_item;
+  for (const json& stored : ArrayAt(report.document, "/steps")) {
+    if (auto step = ReadStep(stored))
+      by_item[NumberAt(stored, "/item")].push_back(*std::move(step));
   }
   std::vector<Steps> items;
   for (std::size_t i = 0; i < texts.size(); ++i) {
     const auto* const text = texts[i].get_ptr<const std::string*>();
-    const std::vector<json>& stored = by_item[i + 1];
+    const Steps& stored = by_item[i + 1];
     if (text == nullptr || (runs && IsStart(stored, *text))) continue;
     items.push_back(RestoreItem(stored, *text));
   }

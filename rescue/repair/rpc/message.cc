@@ -85,8 +85,10 @@ SecretBytes Unescaped(std::string_view text) {
     if (text[at] == '"') continue;
     if (text[at] != '\\') {
       put(text[at]);
-    } else if (const std::size_t count = DecodeEscapes(text.substr(at), units.Reveal()); count > 0) {
-      size += DecodeUtf16(units.Reveal().first(2 * count), std::endian::big, plain.Reveal().subspan(size));
+    } else if (const std::size_t count = DecodeEscapes(text.substr(at), units.Reveal());
+               count > 0) {
+      size += DecodeUtf16(units.Reveal().first(2 * count), std::endian::big,
+                          plain.Reveal().subspan(size));
       at += 6 * count - 1;
     } else if (++at < text.size()) {
       const std::size_t letter = kLetters.find(text[at]);

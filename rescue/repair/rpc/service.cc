@@ -85,8 +85,7 @@ void Service::HandleRecord(Record record) {
   // executed again, so that it sees the disks as they are now. A second examination would
   // replace the proposals of the first, whose answer may still be on its way.
   const bool is_retry = !call->id.is_null() && call->mark == mark_;
-  if (is_retry &&
-      (running_ || WritesToDisk(method_) || method_ == "examine" || !outbox_.empty())) {
+  if (is_retry && (running_ || WritesToDisk(method_) || method_ == "examine" || !outbox_.empty())) {
     is_awaited_ = true;
     if (!running_) outbox_.Put(answer_, Outbox::Kind::kAnswer);
     return;

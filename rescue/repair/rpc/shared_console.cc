@@ -1,8 +1,8 @@
 #include "rescue/repair/rpc/shared_console.h"
 
-#include "rescue/common/base/text_encoding.h"
-
 #include <sys/random.h>
+
+#include "rescue/common/base/text_encoding.h"
 
 namespace rescue::rpc {
 namespace {
