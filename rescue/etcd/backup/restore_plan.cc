@@ -236,7 +236,6 @@ Status AddCopy(const DataCopy& copy, RestorePlan& restore) {
     if (warning.subject == etcd::Warning::Subject::kBackupMayHelp) continue;
     if (compat::Contains(plan.warnings, warning)) continue;
     plan.warnings.push_back(warning);
-    if (compat::Contains(own.notes, warning)) plan.notes.push_back(warning);
     if (compat::Contains(own.lasting_warnings, warning)) plan.lasting_warnings.push_back(warning);
   }
   if (restore.carries_log) return {};

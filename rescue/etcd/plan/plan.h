@@ -189,12 +189,8 @@ struct Plan {
   // One line each, for people.
   std::vector<Warning> warnings;
   std::vector<Warning> lasting_warnings;  // those of them that still apply after the change
-  std::vector<Prose> notes;               // those of them that need no action
 
-  void AddNote(const Prose& text) {
-    warnings.push_back(text);
-    notes.push_back(text);
-  }
+  void AddNote(const Prose& text) { warnings.emplace_back(text, Warning::Subject::kNote); }
   void AddLastingWarning(const Warning& text) {
     warnings.push_back(text);
     lasting_warnings.push_back(text);

@@ -7,7 +7,14 @@ namespace rescue::etcd {
 
 // An interface that has dealt with a subject in its own way leaves out the warnings about it.
 struct Warning : Prose {
-  enum class Subject { kOther, kOtherMembers, kBackupMayHelp, kForeignBackup };
+  enum class Subject {
+    kOther,
+    kOtherMembers,
+    kBackupMayHelp,
+    kForeignBackup,
+    kLeftBehind,  // It is also among the losses.
+    kNote,        // It needs no action.
+  };
 
   using Prose::Prose;
   Warning(Prose prose, Subject about = Subject::kOther)  // NOLINT(google-explicit-constructor)

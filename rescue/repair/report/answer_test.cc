@@ -268,7 +268,8 @@ TEST_CASE("MembersThatWereNotCheckedComeFirstInAPlan") {
   outcome.plan->edits.emplace_back(edit::Remove{"file"});
   outcome.members = {
       .warning = "m2 was not checked", .were_all_asked = false, .question = "is m2 switched off?"};
-  outcome.plan->warnings = {"another warning", outcome.members.warning};
+  outcome.plan->warnings = {"another warning",
+                            {outcome.members.warning, etcd::Warning::Subject::kOtherMembers}};
   const auto lines = Answer(Command::kPlan, outcome);
   CHECK(lines.at(1).text == outcome.members.warning);
   CHECK(std::ranges::count(lines, "warning", &AnswerLine::label) == 2);

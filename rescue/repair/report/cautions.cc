@@ -90,21 +90,24 @@ void SayQuota(const Outcome& outcome, Lines& lines) {
 }
 
 Lines CautionsOfPlan(const Outcome& outcome) {
-  const etcd::Plan& plan = *outcome.plan;
-  std::vector<etcd::Warning> warnings = plan.warnings;
-  // These are among the losses.
-  for (const std::string& line : plan.facts.left_behind) std::erase(warnings, line);
-  for (const Prose& note : plan.notes) std::erase(warnings, note);
   // The question covers members that were asked and did not respond.
   const causes::ApplyPermit& members = outcome.members;
   const bool is_urgent = members.is_member_running || !members.were_all_asked;
   Lines lines;
-  if (std::erase(warnings, members.warning) > 0 && is_urgent)
-    lines.push_back({"warning", members.warning});
+  std::vector<Prose> warnings;
+  std::vector<Prose> notes;
+  for (const etcd::Warning& warning : outcome.plan->warnings) {
+    using enum etcd::Warning::Subject;
+    if (warning.subject == kOtherMembers) {
+      if (is_urgent) lines.push_back({"warning", warning});
+    } else if (warning.subject != kLeftBehind) {
+      (warning.subject == kNote ? notes : warnings).push_back(warning);
+    }
+  }
   SayQuota(outcome, lines);
   SaySteps("WARNING", outcome.full_disk, lines);
   List(lines, "warning", warnings);
-  List(lines, "note", plan.notes);
+  List(lines, "note", notes);
   if (!members.caution.empty()) lines.push_back({"caution", members.caution});
   SayWhoUndoesIt(outcome, lines);
   SayRunning(outcome, lines);

@@ -155,7 +155,7 @@ void StateLosses(const std::vector<GivenUp>& losses, etcd::Plan& plan) {
   for (const GivenUp& given_up : losses) {
     const auto& [lost, notes] = given_up.cost;
     for (const Prose& note : notes) {
-      if (!compat::Contains(plan.notes, note)) plan.AddNote(note);
+      if (!compat::Contains(plan.warnings, note)) plan.AddNote(note);
     }
     std::vector<std::string>& lines = plan.facts.on_other_disks;
     if (lost.empty() || compat::Contains(lines, lost.front())) continue;

@@ -79,7 +79,7 @@ void AddMemberWarnings(const Request& request, causes::ApplyPermit permit, Rehea
   const causes::ApplyPermit& members = rehearsed.members =
       matters ? std::move(permit) : causes::ApplyPermit();
   for (const std::string& line : members.left_behind) {
-    plan.warnings.push_back(line);
+    plan.warnings.emplace_back(line, etcd::Warning::Subject::kLeftBehind);
     plan.facts.left_behind.push_back(line);
   }
   if (members.warning.empty()) return;
