@@ -131,10 +131,9 @@ bool IsCovered(etcd::Warning::Subject subject, const Examined& chosen,
       return !chosen.backups.empty() || !chosen.refused.empty();
     case etcd::Warning::Subject::kForeignBackup:  // It is the first line.
       return !session::StrangersWarning(outcome).empty();
-    case etcd::Warning::Subject::kOther:
-      break;
+    default:
+      return false;
   }
-  return false;
 }
 
 void SayWarnings(const Situation& situation, const Proposal& proposal, Description& description) {
