@@ -129,10 +129,6 @@ std::string KeptData::WalDirectory() const {
   return wal_path.empty() ? JoinPath(path, etcd::kLogDirectory) : wal_path;
 }
 
-std::string KeptData::Words() const {
-  return ShellWord(path) + (wal_path.empty() ? "" : " --wal-dir " + ShellWord(wal_path));
-}
-
 Result<std::string> NextRejoinName(const Target& target) {
   ASSIGN_OR_RETURN(const auto runs, ListRejoinRuns(target));
   return fmt::format("{}{}", kBeforeRejoin, runs.empty() ? 1 : runs.rbegin()->first + 1);

@@ -29,8 +29,6 @@ struct KeptData {
   std::string wal_path = {};
 
   std::string WalDirectory() const;
-  // Returns the arguments with which `plan` and `keys` read this data.
-  std::string Words() const;
   bool operator==(const KeptData&) const = default;
 };
 

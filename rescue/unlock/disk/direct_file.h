@@ -26,8 +26,6 @@ class DirectFile {
   // Durably overwrites whole sectors. A regular file keeps its size and its modification time.
   Status WriteZeros(const ByteRange& sectors) const;
 
-  std::uint64_t sector_size() const { return sector_size_; }
-
  private:
   DirectFile(UniqueFd fd, std::string name, std::uint64_t sector_size)
       : fd_(std::move(fd)), name_(std::move(name)), sector_size_(sector_size) {}
