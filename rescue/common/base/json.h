@@ -35,6 +35,13 @@ std::uint64_t NumberAt(const nlohmann::json& document, std::string_view place);
 
 nlohmann::json ToJson(const Error& error);
 
+// Returns an array with what `make` returns for each element of `range`.
+nlohmann::json JsonList(const auto& range, const auto& make) {
+  nlohmann::json list = nlohmann::json::array();
+  for (const auto& one : range) list.push_back(make(one));
+  return list;
+}
+
 // On several lines. Names come from disks: what is not UTF-8 is replaced, never thrown.
 std::string JsonText(const nlohmann::json& document);
 

@@ -4,7 +4,7 @@
 #include "rescue/etcd/compare/branch_testing.h"
 #include "rescue/etcd/compare/compare_members.h"
 #include "rescue/etcd/mvcc/bump.h"
-#include "rescue/etcd/plan/json.h"
+#include "rescue/etcd/plan/comparison_json.h"
 #include "rescue/etcd/plan/keys_json.h"
 #include "tests/support/fixtures.h"
 

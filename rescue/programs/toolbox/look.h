@@ -4,7 +4,9 @@
 
 #include <nlohmann/json.hpp>
 
+#include "rescue/etcd/plan/comparison_json.h"
 #include "rescue/etcd/plan/json.h"
+#include "rescue/etcd/plan/listing_json.h"
 #include "rescue/programs/shared/output.h"
 #include "rescue/programs/toolbox/places.h"
 #include "rescue/repair/report/findings_text.h"

@@ -1,7 +1,7 @@
 #include "rescue/programs/toolbox/print_keys.h"
 
 #include "rescue/common/base/json.h"
-#include "rescue/etcd/plan/json.h"
+#include "rescue/etcd/plan/listing_json.h"
 #include "rescue/repair/report/findings_text.h"
 
 namespace rescue::cli {
