@@ -22,7 +22,7 @@ set(batches batch_formats batch_plans batch_knowledge batch_agent batch_network 
 set(batch_formats base edit bolt raftlog kubernetes mvcc)
 set(batch_plans reconstruct inspect compare plan backup)
 set(batch_knowledge secret disk node causes procedures report)
-set(batch_agent datadir observe session guide unattended rpc tui shared agent)
+set(batch_agent datadir observe pipeline disks backups session guide unattended rpc tui shared agent)
 set(batch_network network store_reader)
 set(batch_toolbox cluster local rejoin check initialize toolbox)
 

@@ -7,8 +7,8 @@
 #include <thread>
 
 #include "rescue/common/base/exception.h"
+#include "rescue/repair/disks/choose_disk.h"
 #include "rescue/repair/report/report.h"
-#include "rescue/repair/session/choose_disk.h"
 #include "rescue/unlock/secret/tpm_places.h"
 #include "rescue/unlock/secret/tpm_seal.h"
 

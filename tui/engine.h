@@ -8,11 +8,11 @@
 #include <stop_token>
 
 #include "rescue/common/base/base.h"
+#include "rescue/repair/backups/open_file.h"
+#include "rescue/repair/disks/auxiliary_disk.h"
+#include "rescue/repair/disks/secret_source.h"
 #include "rescue/repair/guide/disk_access.h"
-#include "rescue/repair/session/auxiliary_disk.h"
-#include "rescue/repair/session/open_file.h"
-#include "rescue/repair/session/pipeline.h"
-#include "rescue/repair/session/secret_source.h"
+#include "rescue/repair/session/run.h"
 #include "rescue/repair/session/worker.h"
 
 namespace rescue::tui {

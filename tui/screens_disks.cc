@@ -1,6 +1,6 @@
 // The first screen: which disks or data directories to examine.
 
-#include "rescue/repair/session/auxiliary_disk.h"
+#include "rescue/repair/disks/auxiliary_disk.h"
 #include "tui/screens.h"
 
 namespace rescue::tui {

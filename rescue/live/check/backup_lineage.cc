@@ -4,8 +4,8 @@
 
 #include "rescue/etcd/backup/backup_keys.h"
 #include "rescue/etcd/backup/restore_loss.h"
+#include "rescue/repair/backups/backup_witnesses.h"
 #include "rescue/repair/observe/repair.h"
-#include "rescue/repair/session/backup_witnesses.h"
 
 namespace rescue::check {
 namespace {

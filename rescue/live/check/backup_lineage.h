@@ -2,8 +2,8 @@
 #pragma once
 
 #include "rescue/live/check/readiness_report.h"
+#include "rescue/repair/backups/open_backups.h"
 #include "rescue/repair/observe/observe.h"
-#include "rescue/repair/session/open_backups.h"
 
 namespace rescue::check {
 

@@ -9,8 +9,8 @@
 #include "rescue/live/local/directories.h"
 #include "rescue/live/local/observe_directory.h"
 #include "rescue/repair/datadir/leftovers.h"
+#include "rescue/repair/disks/unlock.h"
 #include "rescue/repair/observe/certificate_checks.h"
-#include "rescue/repair/session/unlock.h"
 #include "rescue/unlock/disk/tree.h"
 
 namespace rescue::check {

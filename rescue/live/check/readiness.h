@@ -2,7 +2,7 @@
 #pragma once
 
 #include "rescue/live/check/readiness_report.h"
-#include "rescue/repair/session/pipeline.h"
+#include "rescue/repair/session/run.h"
 
 namespace rescue::check {
 

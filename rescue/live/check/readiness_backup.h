@@ -3,7 +3,7 @@
 
 #include "rescue/live/check/readiness_report.h"
 #include "rescue/live/check/readiness_values.h"
-#include "rescue/repair/session/open_backups.h"
+#include "rescue/repair/backups/open_backups.h"
 
 namespace rescue::check {
 

@@ -6,8 +6,8 @@
 #include "rescue/live/check/readiness_report.h"
 #include "rescue/live/check/record_comparison.h"
 #include "rescue/live/check/unreadable_objects.h"
+#include "rescue/repair/backups/open_backups.h"
 #include "rescue/repair/observe/observe.h"
-#include "rescue/repair/session/open_backups.h"
 
 namespace rescue::check {
 

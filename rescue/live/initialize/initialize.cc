@@ -3,8 +3,8 @@
 #include "rescue/advice/causes/names.h"
 #include "rescue/etcd/compare/read_keys.h"
 #include "rescue/live/initialize/validate.h"
+#include "rescue/repair/backups/find_ways.h"
 #include "rescue/repair/datadir/node_etcd.h"
-#include "rescue/repair/session/find_ways.h"
 
 namespace rescue::unattended {
 namespace {

@@ -5,9 +5,9 @@
 #pragma once
 
 #include "rescue/common/base/base.h"
+#include "rescue/repair/backups/open_backups.h"
 #include "rescue/repair/report/initialized.h"
-#include "rescue/repair/session/open_backups.h"
-#include "rescue/repair/session/pipeline.h"
+#include "rescue/repair/session/run.h"
 
 namespace rescue::unattended {
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "rescue/live/initialize/initialize.h"
-#include "rescue/repair/session/known_members.h"
+#include "rescue/repair/backups/known_members.h"
 
 namespace rescue::unattended {
 

@@ -3,7 +3,7 @@
 // crash loop, the locks are taken between two of its starts.
 #pragma once
 
-#include "rescue/repair/session/place.h"
+#include "rescue/repair/pipeline/place.h"
 
 namespace rescue::live {
 

@@ -18,7 +18,7 @@
 #include "rescue/live/local/directories.h"
 #include "rescue/live/local/this_node.h"
 #include "rescue/repair/datadir/changing_files.h"
-#include "rescue/repair/session/pipeline.h"
+#include "rescue/repair/session/run.h"
 #include "tests/support/fixtures.h"
 #include "tests/support/refused_call.h"
 

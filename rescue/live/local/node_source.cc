@@ -19,7 +19,7 @@
 #include "rescue/repair/datadir/rejoin_marker.h"
 #include "rescue/repair/observe/member_data.h"
 #include "rescue/repair/observe/observe.h"
-#include "rescue/repair/session/missing_members.h"
+#include "rescue/repair/pipeline/missing_members.h"
 
 namespace rescue::live {
 namespace {

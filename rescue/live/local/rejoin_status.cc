@@ -4,7 +4,7 @@
 #include "rescue/advice/procedures/steps.h"
 #include "rescue/etcd/inspect/membership.h"
 #include "rescue/live/local/api_server.h"
-#include "rescue/repair/session/missing_members.h"
+#include "rescue/repair/pipeline/missing_members.h"
 
 namespace rescue::live {
 namespace {

@@ -1,7 +1,7 @@
 // This machine as a running node, for session::Request::live.
 #pragma once
 
-#include "rescue/repair/session/live_node.h"
+#include "rescue/repair/pipeline/live_node.h"
 
 namespace rescue::live {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "rescue/live/undelete/deleted_values.h"
-#include "rescue/repair/session/open_backups.h"
+#include "rescue/repair/backups/open_backups.h"
 
 namespace rescue::undelete {
 

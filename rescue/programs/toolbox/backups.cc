@@ -1,7 +1,7 @@
 #include "rescue/live/local/this_node.h"
 #include "rescue/programs/toolbox/look.h"
+#include "rescue/repair/backups/find_ways.h"
 #include "rescue/repair/observe/member_data.h"
-#include "rescue/repair/session/find_ways.h"
 
 namespace rescue::cli {
 namespace {

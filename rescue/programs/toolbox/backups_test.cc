@@ -8,7 +8,7 @@
 
 #include "rescue/etcd/backup/store_testing.h"
 #include "rescue/programs/toolbox/backups_testing.h"
-#include "rescue/repair/session/open_backups.h"
+#include "rescue/repair/backups/open_backups.h"
 #include "tests/support/fixtures.h"
 #include "tests/support/tree_snapshot.h"
 

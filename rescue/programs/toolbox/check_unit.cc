@@ -3,7 +3,7 @@
 #include <filesystem>
 
 #include "rescue/common/base/text_encoding.h"
-#include "rescue/repair/session/open_backups.h"
+#include "rescue/repair/backups/open_backups.h"
 
 namespace rescue::cli {
 namespace {

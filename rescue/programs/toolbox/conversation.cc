@@ -15,8 +15,8 @@
 #include "rescue/programs/toolbox/after_refusal.h"
 #include "rescue/programs/toolbox/confirmation.h"
 #include "rescue/programs/toolbox/new_machine.h"
+#include "rescue/repair/backups/open_backups.h"
 #include "rescue/repair/report/report.h"
-#include "rescue/repair/session/open_backups.h"
 
 namespace rescue::cli {
 namespace {

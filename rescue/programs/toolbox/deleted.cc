@@ -13,7 +13,7 @@
 #include "rescue/live/undelete/other_source.h"
 #include "rescue/live/undelete/versions.h"
 #include "rescue/programs/toolbox/look.h"
-#include "rescue/repair/session/open_file.h"
+#include "rescue/repair/backups/open_file.h"
 
 namespace rescue::cli {
 namespace {

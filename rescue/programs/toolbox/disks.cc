@@ -1,9 +1,9 @@
 #include "rescue/common/base/json.h"
 #include "rescue/programs/shared/output.h"
 #include "rescue/programs/toolbox/words.h"
+#include "rescue/repair/disks/choose_disk.h"
 #include "rescue/repair/report/disk.h"
 #include "rescue/repair/report/report.h"
-#include "rescue/repair/session/choose_disk.h"
 
 namespace rescue::cli {
 namespace {

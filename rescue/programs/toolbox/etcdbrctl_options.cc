@@ -4,7 +4,7 @@
 
 #include "rescue/advice/node/flags.h"
 #include "rescue/common/base/text_encoding.h"
-#include "rescue/repair/session/known_members.h"
+#include "rescue/repair/backups/known_members.h"
 
 namespace rescue::cli {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "rescue/programs/toolbox/etcdbrctl_options.h"
 #include "rescue/programs/toolbox/look.h"
-#include "rescue/repair/session/open_backups.h"
+#include "rescue/repair/backups/open_backups.h"
 
 namespace rescue::cli {
 namespace {

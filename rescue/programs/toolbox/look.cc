@@ -10,10 +10,10 @@
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/live/local/directories.h"
 #include "rescue/programs/toolbox/print_keys.h"
+#include "rescue/repair/backups/open_file.h"
 #include "rescue/repair/datadir/changing_files.h"
 #include "rescue/repair/observe/member_data.h"
 #include "rescue/repair/report/disk.h"
-#include "rescue/repair/session/open_file.h"
 
 namespace rescue::cli {
 namespace {

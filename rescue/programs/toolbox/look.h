@@ -9,10 +9,10 @@
 #include "rescue/etcd/plan/listing_json.h"
 #include "rescue/programs/shared/output.h"
 #include "rescue/programs/toolbox/places.h"
+#include "rescue/repair/backups/open_backups.h"
 #include "rescue/repair/report/findings_text.h"
 #include "rescue/repair/report/initialized.h"
 #include "rescue/repair/report/report.h"
-#include "rescue/repair/session/open_backups.h"
 
 namespace rescue::cli {
 

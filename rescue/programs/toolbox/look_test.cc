@@ -11,8 +11,8 @@
 #include "rescue/common/base/checksum.h"
 #include "rescue/common/base/unique_fd.h"
 #include "rescue/programs/toolbox/run_program_testing.h"
+#include "rescue/repair/backups/open_file.h"
 #include "rescue/repair/report/findings_text.h"
-#include "rescue/repair/session/open_file.h"
 #include "rescue/repair/session/survivors.h"
 #include "tests/support/fixtures.h"
 

@@ -3,7 +3,7 @@
 
 #include "rescue/programs/shared/secret_option.h"
 #include "rescue/programs/toolbox/words.h"
-#include "rescue/repair/session/pipeline.h"
+#include "rescue/repair/session/run.h"
 
 namespace rescue::cli {
 

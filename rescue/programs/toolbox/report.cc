@@ -2,8 +2,8 @@
 #include "rescue/live/local/observe_directory.h"
 #include "rescue/live/local/rejoin_status.h"
 #include "rescue/programs/toolbox/look.h"
+#include "rescue/repair/pipeline/missing_members.h"
 #include "rescue/repair/report/markdown.h"
-#include "rescue/repair/session/missing_members.h"
 
 namespace rescue::cli {
 namespace {

@@ -3,7 +3,7 @@
 // plans are made from the findings of one inspection (Request::kept_findings).
 #pragma once
 
-#include "rescue/repair/session/pipeline.h"
+#include "rescue/repair/session/run.h"
 
 namespace rescue::cli {
 

@@ -6,7 +6,7 @@
 #include "rescue/etcd/compare/compare_members.h"
 #include "rescue/live/local/directories.h"
 #include "rescue/live/local/this_node.h"
-#include "rescue/repair/session/pipeline.h"
+#include "rescue/repair/session/run.h"
 #include "tests/support/fixtures.h"
 
 namespace rescue::datadir {

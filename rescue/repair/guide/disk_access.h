@@ -1,8 +1,8 @@
 // Opens the places of one task with one secret, for the wizard and for JSON-RPC.
 #pragma once
 
+#include "rescue/repair/disks/secret_source.h"
 #include "rescue/repair/guide/examine.h"
-#include "rescue/repair/session/secret_source.h"
 
 namespace rescue::guide {
 

@@ -3,11 +3,11 @@
 #pragma once
 
 #include "rescue/common/base/base.h"
+#include "rescue/repair/disks/attached_disks.h"
+#include "rescue/repair/disks/member_copy.h"
 #include "rescue/repair/guide/find_backups.h"
-#include "rescue/repair/session/attached_disks.h"
 #include "rescue/repair/session/guided_repair.h"
-#include "rescue/repair/session/member_copy.h"
-#include "rescue/repair/session/pipeline.h"
+#include "rescue/repair/session/run.h"
 
 namespace rescue::guide {
 

@@ -1,8 +1,8 @@
 #include "rescue/repair/guide/find_backups.h"
 
 #include "rescue/etcd/backup/store.h"
-#include "rescue/repair/session/auxiliary_disk.h"
-#include "rescue/repair/session/open_backups.h"
+#include "rescue/repair/backups/open_backups.h"
+#include "rescue/repair/disks/auxiliary_disk.h"
 
 namespace rescue::guide {
 namespace {

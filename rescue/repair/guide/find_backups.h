@@ -3,7 +3,7 @@
 
 #include "rescue/common/base/base.h"
 #include "rescue/common/base/file.h"
-#include "rescue/repair/session/known_members.h"
+#include "rescue/repair/backups/known_members.h"
 #include "rescue/unlock/disk/find.h"
 
 namespace rescue::guide {

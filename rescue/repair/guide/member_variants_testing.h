@@ -6,7 +6,7 @@
 #include "rescue/common/base/proto.h"
 #include "rescue/etcd/raftlog/continuation.h"
 #include "rescue/live/local/this_node.h"
-#include "rescue/repair/session/pipeline.h"
+#include "rescue/repair/session/run.h"
 #include "tests/support/fixtures.h"
 
 namespace rescue::guide::testing {

@@ -1,6 +1,6 @@
 #include "rescue/repair/guide/other_sources.h"
 
-#include "rescue/repair/session/find_ways.h"
+#include "rescue/repair/backups/find_ways.h"
 
 namespace rescue::guide {
 namespace {

@@ -1,5 +1,5 @@
 // What a rescue does to a disk below etcd's files, before it carries out its plan. Undo takes none
-// of it back. session/disk_preparer.h does the work.
+// of it back. disks/disk_preparer.h does the work.
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>
@@ -26,7 +26,6 @@ struct CorruptFile {
 struct FullDisk {
   std::uint64_t free = 0;
   std::uint64_t needed = 0;
-  bool lacks_inodes = false;
   std::vector<PathSize> largest;     // what fills it; empty if that was not examined
   std::size_t disposable_files = 0;  // that could be deleted, and were not
   std::uint64_t disposable_bytes = 0;

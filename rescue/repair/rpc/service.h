@@ -12,10 +12,10 @@
 
 #include <atomic>
 
+#include "rescue/repair/disks/choose_disk.h"
 #include "rescue/repair/rpc/examination.h"
 #include "rescue/repair/rpc/message.h"
 #include "rescue/repair/rpc/record.h"
-#include "rescue/repair/session/choose_disk.h"
 #include "rescue/repair/session/worker.h"
 #include "rescue/repair/unattended/job_run.h"
 

@@ -1,1 +1,1 @@
-rescue_library(session DEPENDS lib_observe lib_report lib_store TEST_DEPENDS lib_local)
+rescue_library(session DEPENDS lib_disks lib_backups TEST_DEPENDS lib_local)

@@ -5,7 +5,7 @@
 
 #include "rescue/etcd/inspect/diagnosis.h"
 #include "rescue/live/local/this_node.h"
-#include "rescue/repair/session/pipeline.h"
+#include "rescue/repair/session/run.h"
 #include "rescue/repair/session/survivor_damage_testing.h"
 #include "tests/support/sample.h"
 

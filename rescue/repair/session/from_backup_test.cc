@@ -13,8 +13,8 @@
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/plan/plan_text.h"
 #include "rescue/live/local/this_node.h"
-#include "rescue/repair/session/open_backups.h"
-#include "rescue/repair/session/pipeline.h"
+#include "rescue/repair/backups/open_backups.h"
+#include "rescue/repair/session/run.h"
 #include "rescue/repair/session/survivor_damage_testing.h"
 #include "tests/support/fixtures.h"
 

@@ -8,7 +8,7 @@
 #include "rescue/common/base/proto.h"
 #include "rescue/etcd/plan/plan_text.h"
 #include "rescue/live/local/this_node.h"
-#include "rescue/repair/session/pipeline.h"
+#include "rescue/repair/session/run.h"
 #include "rescue/repair/session/survivor_damage_testing.h"
 #include "tests/support/sample.h"
 

@@ -1,8 +1,8 @@
 #include "rescue/repair/session/guided_repair.h"
 
+#include "rescue/repair/backups/known_members.h"
+#include "rescue/repair/disks/member_copy.h"
 #include "rescue/repair/report/next_steps.h"
-#include "rescue/repair/session/known_members.h"
-#include "rescue/repair/session/member_copy.h"
 
 namespace rescue::session {
 

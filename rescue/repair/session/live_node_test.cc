@@ -3,8 +3,8 @@
 #include <catch2/generators/catch_generators.hpp>
 
 #include "rescue/live/local/directories.h"
-#include "rescue/repair/session/member_observer.h"
-#include "rescue/repair/session/pipeline.h"
+#include "rescue/repair/pipeline/member_observer.h"
+#include "rescue/repair/session/run.h"
 #include "tests/support/fixtures.h"
 #include "tests/support/tree_snapshot.h"
 

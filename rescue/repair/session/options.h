@@ -6,7 +6,7 @@
 // the code that acts on it.
 #pragma once
 
-#include "rescue/repair/session/request.h"
+#include "rescue/repair/pipeline/request.h"
 
 namespace rescue::session {
 

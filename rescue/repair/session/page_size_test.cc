@@ -5,8 +5,8 @@
 #include <ctime>
 
 #include "rescue/etcd/mvcc/key_listing.h"
-#include "rescue/repair/session/pipeline.h"
 #include "rescue/repair/session/reshaped_backend_testing.h"
+#include "rescue/repair/session/run.h"
 #include "rescue/repair/session/survivor_damage_testing.h"
 #include "tests/support/sample.h"
 

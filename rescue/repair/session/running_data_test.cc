@@ -4,7 +4,7 @@
 #include "rescue/live/local/directories.h"
 #include "rescue/live/local/this_node.h"
 #include "rescue/repair/datadir/pinned_data.h"
-#include "rescue/repair/session/pipeline.h"
+#include "rescue/repair/session/run.h"
 #include "rescue/repair/session/survivor_damage_testing.h"
 
 namespace rescue::session {

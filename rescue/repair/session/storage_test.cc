@@ -14,7 +14,7 @@
 #include "rescue/advice/procedures/steps.h"
 #include "rescue/common/edit/edit.h"
 #include "rescue/etcd/backup/keyspace_writer.h"
-#include "rescue/repair/session/pipeline.h"
+#include "rescue/repair/session/run.h"
 #include "rescue/repair/session/survivor_damage_testing.h"
 #include "tests/support/sample.h"
 #include "tests/support/skip.h"

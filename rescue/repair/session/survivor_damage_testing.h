@@ -8,7 +8,7 @@
 #include "rescue/etcd/bolt/transaction.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/raftlog/continuation.h"
-#include "rescue/repair/session/pipeline.h"
+#include "rescue/repair/session/run.h"
 #include "tests/support/fixtures.h"
 #include "tests/support/tree_snapshot.h"
 

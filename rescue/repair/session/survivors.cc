@@ -2,12 +2,9 @@
 
 #include "rescue/common/base/side_by_side.h"
 #include "rescue/common/base/watched_view.h"
-#include "rescue/common/edit/overlay.h"
-#include "rescue/etcd/bolt/database.h"
 #include "rescue/etcd/compare/read_keys.h"
 #include "rescue/repair/datadir/node_etcd.h"
-#include "rescue/repair/observe/repair.h"
-#include "rescue/repair/session/context.h"
+#include "rescue/repair/pipeline/inspect_member.h"
 
 namespace rescue::session {
 namespace {
@@ -136,30 +133,6 @@ Result<std::string> Opener::Look(std::size_t number, const datadir::Target& targ
 }
 
 }  // namespace
-
-etcd::Copy SummaryOf(const datadir::Target& target, const etcd::Findings& findings) {
-  etcd::Copy summary = observe::SummarizeData(target, findings);
-  // What a repair loses is known only if every page was checked, or there are none.
-  if (!summary.damage.empty() && (findings.check || !findings.backend) &&
-      findings.Unknown() == nullptr) {
-    (void)observe::AssessRepair(target, findings, nullptr, {}, summary);
-  }
-  return summary;
-}
-
-Result<etcd::KeySpaceHash> HashAt(const datadir::Target& target, const std::string& backend_path,
-                                  const edit::EditList& amends,
-                                  const etcd::CommonRevision& common) {
-  etcd::HashOptions options;
-  options.revision = common.revision;
-  options.compact_revision = common.compact_revision;
-  return ReadAll(*target.data, [&](const FileView& data) -> Result<etcd::KeySpaceHash> {
-    ASSIGN_OR_RETURN(const auto recovered, edit::MakeOverlay(data, amends));
-    ASSIGN_OR_RETURN(const auto file, recovered->Open(backend_path));
-    ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(*file));
-    return etcd::HashKeySpace(database, options);
-  });
-}
 
 Result<etcd::Comparison> CompareSurvivors(const std::vector<Request>& requests, Observer& observer,
                                           std::vector<Outcome>& outcomes) {

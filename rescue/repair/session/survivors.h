@@ -2,17 +2,9 @@
 #pragma once
 
 #include "rescue/etcd/compare/compare_members.h"
-#include "rescue/etcd/inspect/findings.h"
-#include "rescue/repair/session/pipeline.h"
+#include "rescue/repair/session/run.h"
 
 namespace rescue::session {
-
-// What `compare` needs to know of a survivor.
-etcd::Copy SummaryOf(const datadir::Target& target, const etcd::Findings& findings);
-// The key space of an open survivor at a revision that others have, too. With `amends`, it is that
-// of the recovered database, from which a rescue would start.
-Result<etcd::KeySpaceHash> HashAt(const datadir::Target& target, const std::string& backend_path,
-                                  const edit::EditList& amends, const etcd::CommonRevision& common);
 
 // Opens every survivor (each disk is unlocked once), compares them while all are open, closes them
 // again. `requests` name the places (--data-dir or --disk, secret); everything else in them is

@@ -8,7 +8,7 @@
 #include <thread>
 
 #include "rescue/common/base/base.h"
-#include "rescue/repair/session/pipeline.h"
+#include "rescue/repair/session/run.h"
 
 namespace rescue::session {
 

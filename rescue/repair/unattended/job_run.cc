@@ -1,13 +1,13 @@
 #include "rescue/repair/unattended/job_run.h"
 
 #include "rescue/common/base/json.h"
+#include "rescue/repair/backups/known_members.h"
+#include "rescue/repair/disks/auxiliary_disk.h"
 #include "rescue/repair/report/answer.h"
 #include "rescue/repair/report/image_hints.h"
 #include "rescue/repair/report/lines.h"
 #include "rescue/repair/report/next_steps.h"
 #include "rescue/repair/report/report.h"
-#include "rescue/repair/session/auxiliary_disk.h"
-#include "rescue/repair/session/known_members.h"
 
 namespace rescue::unattended {
 namespace {

@@ -3,7 +3,7 @@
 
 #include "rescue/common/base/base.h"
 #include "rescue/repair/report/lines.h"
-#include "rescue/repair/session/pipeline.h"
+#include "rescue/repair/session/run.h"
 #include "rescue/repair/unattended/job.h"
 
 namespace rescue::unattended {

@@ -1,0 +1,1 @@
+rescue_library(backups DEPENDS lib_pipeline)

@@ -1,0 +1,1 @@
+rescue_library(disks DEPENDS lib_pipeline)
