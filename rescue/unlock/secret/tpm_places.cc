@@ -72,12 +72,12 @@ std::string PartitionNamedByStub() {
 constexpr std::size_t kPiece = 512;
 
 // The library's own number of an index, until the conversation ends.
-Result<std::optional<ESYS_TR>> Find(const Tpm& tpm) {
-  ASSIGN_OR_RETURN(const auto handles, tpm.Handles(kBlobIndex));
-  if (!compat::Contains(handles, kBlobIndex)) return std::nullopt;
+Result<std::optional<ESYS_TR>> Find(const Tpm& tpm, TPM2_HANDLE index) {
+  ASSIGN_OR_RETURN(const auto handles, tpm.Handles(index));
+  if (!compat::Contains(handles, index)) return std::nullopt;
   ESYS_TR handle = ESYS_TR_NONE;
-  const TSS2_RC code = Esys_TR_FromTPMPublic(tpm.esys(), kBlobIndex, ESYS_TR_NONE, ESYS_TR_NONE,
-                                             ESYS_TR_NONE, &handle);
+  const TSS2_RC code =
+      Esys_TR_FromTPMPublic(tpm.esys(), index, ESYS_TR_NONE, ESYS_TR_NONE, ESYS_TR_NONE, &handle);
   if (code != TSS2_RC_SUCCESS) return FailTpm("open the TPM's NV index", code);
   return std::optional(handle);
 }
@@ -100,20 +100,20 @@ std::unexpected<Error> FailOwner(std::string_view operation, TSS2_RC code) {
   }
 }
 
-std::string Named(std::string_view operation) {
-  return fmt::format("{} the TPM's NV index 0x{:08x}", operation, kBlobIndex);
+std::string Named(std::string_view operation, TPM2_HANDLE index) {
+  return fmt::format("{} the TPM's NV index 0x{:08x}", operation, index);
 }
 
-Status Undefine(const Tpm& tpm, ESYS_TR handle) {
+Status Undefine(const Tpm& tpm, ESYS_TR handle, TPM2_HANDLE index) {
   const TSS2_RC code = Esys_NV_UndefineSpace(tpm.esys(), ESYS_TR_RH_OWNER, handle, ESYS_TR_PASSWORD,
                                              ESYS_TR_NONE, ESYS_TR_NONE);
-  if (code != TSS2_RC_SUCCESS) return FailOwner(Named("remove"), code);
+  if (code != TSS2_RC_SUCCESS) return FailOwner(Named("remove", index), code);
   return {};
 }
 
-Result<ESYS_TR> Define(const Tpm& tpm, std::size_t size) {
+Result<ESYS_TR> Define(const Tpm& tpm, TPM2_HANDLE index, std::size_t size) {
   TPM2B_NV_PUBLIC area{};
-  area.nvPublic.nvIndex = kBlobIndex;
+  area.nvPublic.nvIndex = index;
   area.nvPublic.nameAlg = TPM2_ALG_SHA256;
   area.nvPublic.attributes =
       TPMA_NV_OWNERWRITE | TPMA_NV_OWNERREAD | TPMA_NV_AUTHREAD | TPMA_NV_NO_DA;
@@ -123,7 +123,7 @@ Result<ESYS_TR> Define(const Tpm& tpm, std::size_t size) {
   const TSS2_RC code =
       Esys_NV_DefineSpace(tpm.esys(), ESYS_TR_RH_OWNER, ESYS_TR_PASSWORD, ESYS_TR_NONE,
                           ESYS_TR_NONE, &no_password, &area, &handle);
-  if (code != TSS2_RC_SUCCESS) return FailOwner(Named("create"), code);
+  if (code != TSS2_RC_SUCCESS) return FailOwner(Named("create", index), code);
   return handle;
 }
 
@@ -226,15 +226,15 @@ Status WriteToEsp(const std::string& device, ByteView content, bool replace) {
   return {};
 }
 
-Status StoreInNv(const Tpm& tpm, ByteView blob, bool replace) {
-  ASSIGN_OR_RETURN(const auto old, Find(tpm));
+Status StoreInNv(const Tpm& tpm, ByteView blob, bool replace, TPM2_HANDLE index) {
+  ASSIGN_OR_RETURN(const auto old, Find(tpm, index));
   if (old && !replace) {
     return Fail(ErrorKind::kRefused, "tpm-nv-exists",
-                "cannot " + Named("create") + ": it already exists",
+                "cannot " + Named("create", index) + ": it already exists",
                 Offer("[overwrite it with <--replace>]"));
   }
-  if (old) RETURN_IF_ERROR(Undefine(tpm, *old));
-  ASSIGN_OR_RETURN(const ESYS_TR handle, Define(tpm, blob.size()));
+  if (old) RETURN_IF_ERROR(Undefine(tpm, *old, index));
+  ASSIGN_OR_RETURN(const ESYS_TR handle, Define(tpm, index, blob.size()));
   for (std::size_t offset = 0; offset < blob.size(); offset += kPiece) {
     const ByteView piece = blob.subspan(offset, std::min(kPiece, blob.size() - offset));
     TPM2B_MAX_NV_BUFFER buffer{};
@@ -245,20 +245,20 @@ Status StoreInNv(const Tpm& tpm, ByteView blob, bool replace) {
                       ESYS_TR_NONE, &buffer, static_cast<UINT16>(offset));
     if (code != TSS2_RC_SUCCESS) {
       // Half a blob helps nobody.
-      (void)Undefine(tpm, handle);
-      return FailOwner(Named("write"), code);
+      (void)Undefine(tpm, handle, index);
+      return FailOwner(Named("write", index), code);
     }
   }
   return {};
 }
 
-Result<std::optional<Bytes>> ReadFromNv(const Tpm& tpm) {
-  ASSIGN_OR_RETURN(const auto handle, Find(tpm));
+Result<std::optional<Bytes>> ReadFromNv(const Tpm& tpm, TPM2_HANDLE index) {
+  ASSIGN_OR_RETURN(const auto handle, Find(tpm, index));
   if (!handle) return std::nullopt;
   TPM2B_NV_PUBLIC* area_raw = nullptr;
   TSS2_RC code = Esys_NV_ReadPublic(tpm.esys(), *handle, ESYS_TR_NONE, ESYS_TR_NONE, ESYS_TR_NONE,
                                     &area_raw, nullptr);
-  if (code != TSS2_RC_SUCCESS) return FailTpm(Named("inspect"), code);
+  if (code != TSS2_RC_SUCCESS) return FailTpm(Named("inspect", index), code);
   const EsysPtr<TPM2B_NV_PUBLIC> area(area_raw);
   const std::size_t size = std::min<std::size_t>(area->nvPublic.dataSize, kMaxBlob);
   Bytes blob;
@@ -267,7 +267,7 @@ Result<std::optional<Bytes>> ReadFromNv(const Tpm& tpm) {
     code = Esys_NV_Read(tpm.esys(), *handle, *handle, ESYS_TR_PASSWORD, ESYS_TR_NONE, ESYS_TR_NONE,
                         static_cast<UINT16>(std::min(kPiece, size - blob.size())),
                         static_cast<UINT16>(blob.size()), &raw);
-    if (code != TSS2_RC_SUCCESS) return FailTpm(Named("read"), code);
+    if (code != TSS2_RC_SUCCESS) return FailTpm(Named("read", index), code);
     const EsysPtr<TPM2B_MAX_NV_BUFFER> piece(raw);
     if (piece->size == 0) break;
     Append(blob, std::as_bytes(std::span(piece->buffer, piece->size)));
@@ -275,13 +275,13 @@ Result<std::optional<Bytes>> ReadFromNv(const Tpm& tpm) {
   return blob;
 }
 
-Status RemoveFromNv(const Tpm& tpm) {
-  ASSIGN_OR_RETURN(const auto handle, Find(tpm));
+Status RemoveFromNv(const Tpm& tpm, TPM2_HANDLE index) {
+  ASSIGN_OR_RETURN(const auto handle, Find(tpm, index));
   if (!handle) {
     return Fail(ErrorKind::kUsage, "not-found",
-                "cannot " + Named("remove") + ": it does not exist");
+                "cannot " + Named("remove", index) + ": it does not exist");
   }
-  return Undefine(tpm, *handle);
+  return Undefine(tpm, *handle, index);
 }
 
 }  // namespace rescue::secret

@@ -61,10 +61,10 @@ inline constexpr TPM2_HANDLE kBlobIndex = 0x018e7cd5;
 
 // Writes a new index; an existing one is replaced only if wished. Errors: kRefused "tpm-nv-exists",
 // kRefused "tpm-nv-full", "tpm-hierarchy-password", "tpm-error".
-Status StoreInNv(const Tpm& tpm, ByteView blob, bool replace);
+Status StoreInNv(const Tpm& tpm, ByteView blob, bool replace, TPM2_HANDLE index = kBlobIndex);
 // Nothing when there is no such index.
-Result<std::optional<Bytes>> ReadFromNv(const Tpm& tpm);
+Result<std::optional<Bytes>> ReadFromNv(const Tpm& tpm, TPM2_HANDLE index = kBlobIndex);
 // Error: kUsage "not-found".
-Status RemoveFromNv(const Tpm& tpm);
+Status RemoveFromNv(const Tpm& tpm, TPM2_HANDLE index = kBlobIndex);
 
 }  // namespace rescue::secret
