@@ -3,7 +3,7 @@
 #include <catch2/generators/catch_generators.hpp>
 
 #include "rescue/live/local/directories.h"
-#include "rescue/repair/pipeline/member_observer.h"
+#include "rescue/repair/pipeline/apply_gate.h"
 #include "rescue/repair/session/run.h"
 #include "tests/support/fixtures.h"
 #include "tests/support/tree_snapshot.h"
@@ -28,8 +28,8 @@ TEST_CASE("WithoutALiveNodeADataDirectoryIsRefusedAndLeftAlone") {
 TEST_CASE("WithoutALiveNodeTheOtherMembersAreListedAndUnknown") {
   const testing::Unpacked unpacked("3614-leader");
   const datadir::Target target = live::OpenDirectory(unpacked.data(), "").value();
-  MemberObserver observer;
-  const auto observed = observer.Observe(Request(), target, {});
+  ApplyGate gate;
+  const auto observed = gate.Observe(Request(), target, {});
   REQUIRE(observed);
   const causes::Observations& seen = observed->observations;
   CHECK(seen.data.state == causes::DataState::kPresent);

@@ -5,6 +5,7 @@
 
 #include "rescue/etcd/plan/plan_testing.h"
 #include "rescue/live/local/this_node.h"
+#include "rescue/repair/session/run.h"
 #include "tests/support/fixtures.h"
 
 namespace rescue::session::attached_disks_test {
