@@ -86,11 +86,10 @@ TEST_CASE("ADryRunOfApplyIsPlan") {
   CHECK(Equal(before, rescue::testing::ReadFileBytes(data + "/member/snap/db")));
 }
 
-TEST_CASE("KeysTakesTheStartKeyUnderBothNames") {
+TEST_CASE("KeysHasOneNameForTheStartKey") {
   const Unpacked unpacked;
-  for (const char* const option : {"--start-key", "--from"}) {
-    CHECK(RunProgram({"keys", unpacked.data(), option, "~"}).output.starts_with("0 keys"));
-  }
+  CHECK(RunProgram({"keys", unpacked.data(), "--start-key", "~"}).output.starts_with("0 keys"));
+  CHECK(RunProgram({"keys", unpacked.data(), "--from", "~"}).status == 2);
 }
 
 // For somebody at three in the morning.

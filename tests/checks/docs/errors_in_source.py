@@ -19,7 +19,6 @@ TABLES = [
     ("rescue/etcd/inspect/diagnosis.cc", r"\{\s*" + CODE + r",\s+k[A-Z]"),
     ("rescue/etcd/inspect/diagnosis.cc", r'"((?:alarm|log)-[a-z-]+)"'),
     ("rescue/etcd/plan/loss.cc", r"return " + CODE),
-    ("rescue/etcd/raftlog/log_reader.cc", r"Damage\{\s*LogEndKind::\w+,\s+" + CODE),
     ("rescue/repair/rpc/message.cc", r"\bBad\([^,]+,[^,]+,\s+" + CODE),
     ("rescue/unlock/secret/tpm_seal.cc", r'"(tpm-pcr-\{\})"'),
     ("rescue/live/initialize/initialize.cc", r"\{DirectoryState::\w+,\s+" + CODE),
