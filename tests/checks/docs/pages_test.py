@@ -121,6 +121,12 @@ def typed(text: str) -> Iterator[list[str]]:
             yield words[next((i for i, word in enumerate(words[:-1]) if word.endswith("/etcd-rescue") and words[i + 1][:1].isalpha()), 0):]
 
 
+def without_removed_names(text: str) -> str:
+    """Drops the first column of the changelog's tables of what no longer exists."""
+    return re.sub(r"^\| Removed \|.*\n(?:\|.*\n)+", lambda table: re.sub(r"^\|[^|]*", "", table[0], flags=re.MULTILINE),
+                  text, flags=re.MULTILINE)
+
+
 def wrong_command(program: str, words: list[str]) -> str:
     """What is wrong with a command of ours; nothing about those of others."""
     if os.path.basename(words[0]) == "etcd-rescue":
@@ -189,7 +195,7 @@ def main(program: str) -> int:
     problems = [f"{page}: {problem}" for page in pages for problem in (*wrong_links(page), *long_lines(read(page)))]
     problems += [f"{ERRORS}: {problem}" for problem in wrong_error_codes(read(ERRORS))]
     for page in pages_matching(PAGES):
-        text = read(page)
+        text = without_removed_names(read(page))
         found = [*wrong_jobs(program, text), *wrong_versions(program, text)]
         found += [f"{' '.join(words)}: {wrong}" for words in typed(text) if (wrong := wrong_command(program, words))]
         if not page.startswith("image/"):   # clouds have options, too
