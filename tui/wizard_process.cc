@@ -35,7 +35,7 @@ bool EncodesUtf8() { return std::string_view(::nl_langinfo(CODESET)) == "UTF-8";
 
 struct Encoding {
   bool own_terminal = false;  // takes UTF-8, says the environment
-  bool possible = false;      // ncurses encodes by the locale; without one it writes blanks
+  bool possible = false;      // ncurses encodes by the locale; without one it writes spaces
 };
 
 Encoding FindEncoding() {

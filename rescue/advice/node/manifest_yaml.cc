@@ -163,10 +163,10 @@ ParsedManifest FromText(const std::string& text, std::string_view path, Manifest
   }
 }
 
-// YAML takes neither tabs before a line's text nor blanks of word processors. Who typed one tab
-// meant the depth of the line above; an editor that writes tabs means two blanks each. Gives the
-// first such line's number, 0 without any.
-std::size_t MendBlanks(std::string& text, bool as_above) {
+// YAML accepts neither tabs nor a word processor's spaces as indentation. With `as_above`, a tab
+// stands for the depth of the previous line, and otherwise for two spaces. Returns the first line
+// that was changed, or 0.
+std::size_t RepairIndentation(std::string& text, bool as_above) {
   constexpr std::string_view kWideBlank = "\xC2\xA0";
   std::size_t first = 0;
   std::string above;
@@ -200,9 +200,9 @@ ParsedManifest ParseYamlForm(const std::string& text, std::string_view path, Man
   auto read = FromText(text, path, form);
   if (read) return read;
   for (const bool as_above : {true, false}) {
-    std::string mended = text;
-    const std::size_t line = MendBlanks(mended, as_above);
-    auto again = line == 0 ? read : FromText(mended, path, form);
+    std::string repaired = text;
+    const std::size_t line = RepairIndentation(repaired, as_above);
+    auto again = line == 0 ? read : FromText(repaired, path, form);
     if (!again) continue;
     again->notes.push_back(
         fmt::format("line {} has a tab or a non-breaking space where YAML requires plain spaces, "

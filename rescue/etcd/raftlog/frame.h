@@ -103,7 +103,7 @@ class FrameReader {
   std::uint64_t buffer_offset_ = 0;
 };
 
-// `outline` is the entry in `record`, which lies in `frame`.
+// `outline` is the entry in `record`, which is stored in `frame`.
 EntryRef LocateEntry(std::uint32_t segment, const Frame& frame, const Record& record,
                      const EntryOutline& outline);
 

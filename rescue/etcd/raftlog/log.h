@@ -1,7 +1,7 @@
 // Reading etcd's write-ahead log: a directory of segment files (FORMAT.md).
 //
 // ReadLog verifies the whole chain and returns an index of the entries plus an exact description of
-// where and how the log ends. It never writes. continuation.h continues a log at that end.
+// where and how the WAL ends. It never writes. continuation.h continues a WAL at that end.
 #pragma once
 
 #include "rescue/common/base/base.h"

@@ -286,7 +286,7 @@ EtcdLog ParseEtcdLog(const std::vector<std::string>& texts, const LogContext& co
   const bool is_unfinished = is_fatal_line_cut || may_be_in_script ||
                              (!run->has_fatal_line() && (context.is_starting || may_lag));
   // Only kubelet restarts a pod's container, also after a failed liveness probe. Elsewhere, a signal
-  // shows that somebody has stopped etcd.
+  // shows that etcd was stopped on purpose.
   const bool keeps_restarting = EndsInShortRuns(runs, context, [&](const LoggedRun& it) {
     return context.restarts > 1 || !it.was_signalled;
   });
