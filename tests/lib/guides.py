@@ -37,6 +37,11 @@ FORBIDDEN = {"DEVICE=/dev/sdb": "AWS would report that name with its prefix, and
 CLOUD_GUIDES = {"aws.md", "azure.md", "gcp.md", "openstack.md"}
 TOUCHES_THE_CLUSTER = re.compile(r"\b(deallocate|detach|stop|suspend|remove|update|server rescue)\b")
 NAMES_THE_RESCUE_VM = re.compile(r"(-name|-disk) etcd-rescue( |$)")
+# A lost VM's state disk may have newer writes than the survivor's, and is deleted with the VM.
+DELETES_A_VM = re.compile(r"\b(vm delete|delete-instances|instances delete|terminate-instances?|server delete|virsh undefine|"
+                          r"qm destroy|vm[.]destroy)\b")
+NAMES_OUR_OWN_VM = re.compile(r" (etcd-rescue|drill|[$]RESCUE)( |$)")
+SAVES_A_DISK = re.compile(r"\b(create-snapshot|snapshot create|disks snapshot|cp --reflink=auto) ")
 CLIENT_LINE = re.compile(r"rescue-client exec:.+ rescue --secret ")
 # These guides can end with a Constellation node that waits for its disk key.
 RECOVER_GUIDES = {"aws.md", "azure.md", "gcp.md", "libvirt.md", "openstack.md"}
@@ -119,11 +124,24 @@ def check_calls(path: str, text: str) -> list[str]:
     return [f"{path}: {problem}" for problem in problems]
 
 
+def check_deletions(lines: list[str]) -> list[str]:
+    """Each lost VM that a block deletes needs a snapshot of its own, earlier in that block."""
+    problems, snapshots = [], 0
+    for line in lines:
+        snapshots += bool(SAVES_A_DISK.search(line))
+        if DELETES_A_VM.search(line) and ("LOST" in line or not NAMES_OUR_OWN_VM.search(line)):
+            snapshots -= max(1, line.count("LOST"))
+            if snapshots < 0:
+                problems.append(f"a lost VM is deleted without a snapshot of its disk: {' '.join(line.split())}")
+    return problems
+
+
 def check_block(where: str, block: str, functions: str) -> list[str]:
     """A pasted block must stop at whichever of its commands fails. `functions` has the guide's definitions."""
     lines = block.replace("\\\n", "").splitlines()
     problems = [reason for pattern, reason in FORBIDDEN.items() if any(re.search(pattern, line.removesuffix(" &&")) for line in lines)]
     problems += [f"an interactive zsh knows no comments: {line}" for line in lines if " #" in line]
+    problems += check_deletions(lines)
     script = functions + "\n" + block
     count = 0 if block.startswith(NEED_NO_CHAIN) else len(run_with_stand_ins(SHELLS[0], script)[0])
     for shell, failing in itertools.product(SHELLS, range(1, count)):
