@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the commands for installing (README.md) and verifying (SECURITY.md) against a web server on loopback.
+"""Runs the commands for installing and verifying in the manual's releases.md against a web server on loopback.
 
 usage: install_test.py                 packs and signs two small scripts with the code of image/release
        install_test.py --release DIR   uses the files that image/release has built
@@ -26,6 +26,7 @@ sys.path.insert(0, str(REPOSITORY / "tests/lib"))
 
 from etcdlab import check, requirements  # noqa: E402
 
+PAGE = "rescue/manual/releases.md"
 MACHINES = ("x86_64", "aarch64")
 PACK = """set -euo pipefail
 . image/lib/pack.sh
@@ -83,7 +84,7 @@ def serve(release):
 
 
 class Node:
-    """A machine on which an operator types the README's commands."""
+    """A machine on which an operator types the page's commands."""
 
     def __init__(self, home, machine):
         self.home, self.machine, self.prefix = home, machine, home / "local"
@@ -98,10 +99,10 @@ class Node:
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
 
     def install(self, address):
-        return self.run(find_block("README.md", "sudo tar "), address)
+        return self.run(find_block(PAGE, "sudo tar "), address)
 
     def verify(self, address):
-        return self.run(find_block(".github/SECURITY.md", "-m /usr/local/bin/etcd-rescue"), address)
+        return self.run(find_block(PAGE, "-m /usr/local/bin/etcd-rescue"), address)
 
 
 def expect(done, success, what):
