@@ -15,6 +15,16 @@ listed_mirror() {
     awk '/^Debian main (https?|ftp|file):/ && $4 != "Debian-Security" && !found++ { print $3 }'
 }
 
+# debootstrap_script: prints that program, without installing it.
+debootstrap_script() (
+  if [ -r /usr/sbin/debootstrap ]; then exec cat /usr/sbin/debootstrap; fi
+  scratch=$(mktemp -d)
+  trap 'rm -r "$scratch"' EXIT
+  update_package_lists >&2
+  env -C "$scratch" apt-get -q download debootstrap >&2 &&
+    dpkg-deb --fsys-tarfile "$scratch"/*.deb | tar -xO ./usr/sbin/debootstrap
+)
+
 mirror() {
   local uri=${ETCD_RESCUE_MIRROR:-$(listed_mirror)}
   if [ -z "$uri" ] && [ "$(os_release ID)" = debian ]; then
@@ -22,17 +32,16 @@ mirror() {
     uri=$(listed_mirror)
   fi
   # Ubuntu's apt lists no Debian mirror, but debootstrap has a default one.
-  if [ -z "$uri" ] && [ -r /usr/sbin/debootstrap ]; then
-    uri=$(sed -n 's/^DEF_MIRROR="\(.*\)"$/\1/p' /usr/sbin/debootstrap)
-  fi
+  [ -n "$uri" ] || uri=$(debootstrap_script | sed -n 's/^DEF_MIRROR="\(.*\)"$/\1/p') || true
   [ -n "$uri" ] || die "apt lists no Debian mirror: check the network, or set ETCD_RESCUE_MIRROR to the URI of one"
   printf '%s\n' "${uri%/}"
 }
 
 # unpack_from_debian URI SUITE DIRECTORY KEYRING PACKAGE...: unpacks packages into a new directory.
-# apt checks their signatures, and this machine's sources and lists stay as they are.
+# A package comes with its dependencies, unless it is named unpack:NAME. apt checks the signatures, and
+# this machine's sources and lists stay as they are.
 unpack_from_debian() (
-  mkdir -p "$3/lists/partial"
+  mkdir -p "$3/lists/partial" "$3/archives/partial"
   cp "$4" "$3/"
   cd "$3" || exit
   echo "deb [arch=amd64 signed-by=$PWD/${4##*/}] $1 $2 main" > sources.list
@@ -42,7 +51,11 @@ unpack_from_debian() (
     -o Dir::Cache::srcpkgcache= -o Acquire::Check-Valid-Until=false -o APT::Sandbox::User=root)
   # Hooks of this machine's apt may fail. Without a verified list, the download fails.
   apt-get "${options[@]}" update || true
-  apt-get "${options[@]}" download "${@:5}"
-  for package in *.deb; do dpkg-deb -x "$package" .; done
-  rm -r lists sources.list ./*.deb
+  mapfile -t alone < <(printf '%s\n' "${@:5}" | sed -n 's/^unpack://p')
+  mapfile -t whole < <(printf '%s\n' "${@:5}" | sed '/^unpack:/d')
+  [ ${#whole[@]} = 0 ] || apt-get "${options[@]}" -o Dir::Cache::archives="$PWD/archives" -o Debug::NoLocking=1 \
+    -o Dir::State::extended_states=/dev/null install --download-only --no-install-recommends -y "${whole[@]}"
+  env -C archives apt-get "${options[@]}" download "${alone[@]}"
+  printf '%s\0' archives/*.deb | xargs -0 -P "$(nproc)" -I PACKAGE dpkg-deb -x PACKAGE .
+  rm -r lists sources.list archives
 )

@@ -53,6 +53,8 @@ docker_line() {
       command=$(printf '%s' "$command" | sed "s/'/'\\\\''/g")
       printf "docker run %s -v %q:/src:ro,z -w /clone debian:13 bash -c 'cp -r /src/. . && %s'\n" \
         "$options" "$repository" "$command" ;;
+    "$repository/image/static")
+      printf 'docker run %s -v %q:/src:z -w /src debian:13 %s\n' "$options" "$repository" "$command" ;;
     *)
       printf 'docker run %s --privileged -v %q:/src -w /src debian:13 image/workshop %s\n' \
         "$options" "$repository" "$command" ;;

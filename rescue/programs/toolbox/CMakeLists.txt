@@ -44,7 +44,7 @@ if(RESCUE_TESTS)
   set_tests_properties(${job_schema} ${output_schema} ${released}
                        PROPERTIES ENVIRONMENT_MODIFICATION "ASAN_OPTIONS=path_list_append:detect_leaks=0")
 endif()
-if(NOT RESCUE_SANITIZE AND NOT CMAKE_CROSSCOMPILING)
+if(NOT RESCUE_SANITIZE AND NOT RESCUE_STATIC AND NOT CMAKE_CROSSCOMPILING)
   add_custom_command(TARGET etcd-rescue POST_BUILD COMMAND ${make_documents} VERBATIM)
   install(FILES ${documents}/etcd-rescue.8 DESTINATION share/man/man8)
   install(FILES ${PROJECT_SOURCE_DIR}/tui/etcd-rescue-wizard.1 DESTINATION share/man/man1)
