@@ -62,7 +62,7 @@ const Command kBackupsCommand = {.name = "backups",
   etcd-rescue backups --from s3://backups/etcd-main --store-secret /etc/etcd-backup
   etcd-rescue backups --from snapshot.db --json
 Reads and verifies every backup. The exit code is 6 if the latest backup cannot be fully restored.
-With --data-dir or --disk, it also shows what a repair and a restore would lose, best first.)",
+Given a member's data, it also shows what a repair and a restore would lose, best first.)",
                                  .declare = Own<BackupsCommand>};
 
 }  // namespace rescue::cli

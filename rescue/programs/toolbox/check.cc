@@ -56,6 +56,7 @@ struct CheckCommand {
   std::string textfile;
   bool print_unit = false;
   bool no_probe = false;
+  bool quiet = false;
 
   void Declare(CLI::App& command) {
     places.Add(command, session::Option::kBackupPlace);
@@ -67,6 +68,8 @@ struct CheckCommand {
         .add_option("--textfile", textfile,
                     "also write metrics to this file, for node_exporter's textfile collector")
         ->type_name("FILE");
+    command.add_flag("-q,--quiet", quiet,
+                     "print nothing unless something needs attention, for cron");
     command.add_flag("--print-unit", print_unit,
                      "print systemd units that run this check every night");
   }
@@ -93,6 +96,7 @@ struct CheckCommand {
         compat::Contains(worst->diagnosis.causes, worst->error->message, &causes::Cause::evidence);
     const int code =
         Finish(is_in_answer ? Status() : status, /*has_written=*/false, [&](Console& out) {
+          if (quiet && status && all.front().concerns() == 0) return;
           std::vector<nlohmann::json> documents;
           for (const CheckedEtcd& one : all) {
             const bool is_first = &one == &all.front();

@@ -13,6 +13,7 @@
 #include "rescue/programs/shared/output.h"
 #include "rescue/programs/shared/progress_line.h"
 #include "rescue/programs/toolbox/corrections.h"
+#include "rescue/programs/toolbox/static_help.h"
 #include "rescue/programs/toolbox/usage_error.h"
 #include "rescue/programs/toolbox/words.h"
 #include "rescue/repair/report/report.h"
@@ -47,7 +48,7 @@ std::string Overview() {
                                  kRejoinCommand, kDeletedCommand, kWizardCommand}) {
     text += line(command);
   }
-  return text +
+  return text + "\nBefore an outage:\n" + line(kCheckCommand) +
          "\nRun `etcd-rescue help COMMAND` for a command's options and examples.\n"
          "Run `etcd-rescue --help-all` for all commands and the exit codes.";
 }
@@ -207,6 +208,7 @@ void Declare(CLI::App& app, bool all, std::function<int(const Typed&)>& chosen) 
       if (parent == &app) added->group(group);
       if (*command.examples != '\0') added->footer(FooterOf(command));
       added->callback([&chosen, run = command.declare(*added)] { chosen = run; });
+      if (kIsOneFile) HideDisksInHelp(*added);
       if (!all) continue;
       for (CLI::Option* const option : added->get_options()) {
         const std::string shown = option->get_group();
@@ -240,7 +242,7 @@ Status RefuseStandIns(const CLI::App& app) {
 // The wizard and the server have a terminal to themselves, and so has a job with consoles.
 bool ShowsProgress(const std::vector<std::string>& typed) {
   constexpr std::string_view kCommands[] = {"wizard", "serve"};
-  constexpr std::string_view kOptions[] = {"--json", "--progress", "--console"};
+  constexpr std::string_view kOptions[] = {"--json", "--progress", "--console", "--quiet", "-q"};
   return !compat::Contains(kCommands, typed.front()) &&
          std::ranges::none_of(typed, [&](std::string_view word) {
            return compat::Contains(kOptions, word.substr(0, word.find('=')));

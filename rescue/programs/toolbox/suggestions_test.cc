@@ -15,12 +15,12 @@ std::vector<std::string> ListedCommands(const std::string& text) {
   return {std::sregex_token_iterator(text.begin(), text.end(), line, 1), {}};
 }
 
-TEST_CASE("TheFirstHelpBeginsWithDiagnoseAndListsOnlyTheRepairs") {
+TEST_CASE("TheFirstHelpBeginsWithDiagnoseAndListsOnlyTheRepairsAndCheck") {
   const auto help = RunProgram({"help"});
   CHECK(help.status == 0);
   CHECK(ListedCommands(help.output) == std::vector<std::string>{"diagnose", "plan", "apply", "undo",
                                                                 "next", "rejoin", "deleted",
-                                                                "wizard"});
+                                                                "wizard", "check"});
   CHECK(help.output.contains("--help-all"));
   CHECK(RunProgram({"--help"}).output == help.output);
   const auto alone = RunProgram({});
