@@ -330,6 +330,8 @@ Steps ApplySteps(const Situation& s) {
 }
 
 Steps RenewCertificates(const Situation& s) {
+  if (compat::Contains(s.certificates, true, &CertificateProblem::is_early))
+    return s.commands.renew;
   Steps steps = {Heading("renew the certificates")};
   Append(steps, s.commands.renew);
   return steps;

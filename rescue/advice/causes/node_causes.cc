@@ -354,11 +354,12 @@ Detected CertificateExpired(const Situation& s) {
   if (problem == nullptr) return {};
   // Established connections outlive the certificate, and the files on a disk may be old.
   const bool is_cut_off = problem->is_for_peers && !s.serves && !s.is_copy && s.voters > 1;
+  const std::string_view state = problem->is_early ? "is not valid yet" : "has expired";
   return Cause{
       .severity = is_cut_off ? Severity::kOutage : Severity::kDegraded,
       .summary = is_cut_off
-                     ? "The members cannot reach each other: a certificate has expired."
-                     : fmt::format("A certificate of etcd on {} has expired: {} reject it.", s.name,
+                     ? fmt::format("The members cannot reach each other: a certificate {}.", state)
+                     : fmt::format("A certificate of etcd on {} {}: {} reject it.", s.name, state,
                                    problem->is_for_peers ? "new members" : "clients"),
       .evidence = problem->text,
       .steps = RenewCertificates(s)};

@@ -254,6 +254,27 @@ struct CertificateProblem {
   std::string text;           // names the file
   Steps cure = {};            // if there is a more specific one than to reissue it
   std::string member = {};    // the name of the other member, if it is that one's certificate
+  bool is_early = false;      // with kExpired: its period of validity has not begun
+};
+
+// etcd's warnings of the last minute about slow requests and syncs.
+struct Slowness {
+  std::size_t warnings = 0;
+  // How many of them are about a sync of the WAL, the apply phase of a write, and a large read.
+  std::size_t syncs = 0;
+  std::size_t writes = 0;
+  std::size_t large_reads = 0;
+  std::chrono::milliseconds longest{0};
+  bool is_lasting = false;  // unlike a short burst, as after a start or a compaction
+};
+
+// The recent lines of the kernel's log and the audit log about this etcd, each with its age. They
+// are untrusted, but free of control characters.
+struct KernelLog {
+  bool is_unreadable = false;
+  std::string oom_kill;      // with the memory limit, if the kernel has named one
+  std::string denial;        // by SELinux or AppArmor
+  std::string device_error;  // on a device that holds the data
 };
 
 // The lines of etcd's newest start. They are untrusted, but free of control characters.
@@ -270,6 +291,7 @@ struct Log {
   std::string supervisor_report;   // how the last run has ended, according to systemd or Docker
   std::string supervisor_command;  // that shows the supervisor's log; may be empty
   std::chrono::seconds longest_sync{0};  // of the last minute
+  Slowness slowness;
 };
 
 // Commands as they are typed on this node. Every value in them is quoted for a shell.
@@ -320,6 +342,7 @@ struct Observations {
   std::vector<CertificateProblem> certificates;
   RejoinSite site;
   Log log;
+  KernelLog kernel;
   Commands commands;
   std::vector<std::string> checked;    // "database", "WAL", "certificates"
   std::vector<std::string> unchecked;  // the same, each with the reason

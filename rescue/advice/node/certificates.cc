@@ -147,15 +147,16 @@ CertificateFaults CheckCertificates(const FileView& view, const Layout& layout, 
       continue;
     }
     const bool has_ended = last.until <= now;
-    faults.is_clock = faults.is_clock || !has_ended;
     if (is_ca && has_ended && faults.ca.empty()) faults.ca = shown;
+    constexpr const char* kMinute = "%F %H:%M UTC";
+    std::string text =
+        has_ended
+            ? fmt::format("the {} {} expired on {}", what, shown, FormatTime(last.until, "%F"))
+            : fmt::format("the {} {} is not valid until {}, and this machine's clock shows {}",
+                          what, shown, FormatTime(last.from, kMinute), FormatTime(now, kMinute));
+    if (!has_ended) faults.early.insert(text);
     const bool is_for_peers = std::string_view(flag).starts_with("peer-");
-    (is_for_peers ? faults.refused : faults.client_faults)
-        .push_back(
-            has_ended
-                ? fmt::format("the {} {} expired on {}", what, shown, FormatTime(last.until, "%F"))
-                : fmt::format("the {} {} is not valid until {}, but the date on this machine is {}",
-                              what, shown, FormatTime(last.from, "%F"), FormatTime(now, "%F")));
+    (is_for_peers ? faults.refused : faults.client_faults).push_back(std::move(text));
   }
   return faults;
 }
@@ -214,15 +215,18 @@ std::string Describe(const AddressFault& fault) {
 
 Steps RenewStep(const Node& host, const CertificateFaults& faults) {
   const NodeKind& kind = *host.kind;
-  if (faults.is_clock) {
-    return {{.sentence = "set this machine's clock",
-             .command = "date -s 'YYYY-MM-DD HH:MM'",
-             .is_one_line = true}};
-  }
   Steps renew = StepsFor(host, kind.procedures.renew);
   if (renew.empty()) {
     renew = {
         {.sentence = "renew the certificates on every member, with the tool that issued them"}};
+  }
+  if (!faults.early.empty()) {
+    renew.insert(renew.begin(),
+                 {{.sentence = "if this machine's clock is wrong, set it",
+                   .command = "date -u -s 'YYYY-MM-DD HH:MM'",
+                   .is_one_line = true},
+                  Heading("if the clock is right, wait until that time, or issue them again")});
+    return renew;
   }
   if (faults.ca.empty()) return renew;
   // A distribution keeps its CA in its own database, too.

@@ -15,7 +15,7 @@ struct CertificateFaults {
   std::vector<std::string> refused;
   // The same for the files that only clients depend on.
   std::vector<std::string> client_faults;
-  bool is_clock = false;              // one has not begun: this machine's clock is wrong
+  std::set<std::string> early;        // those of the sentences above that say "not valid yet"
   std::string ca;                     // the path of a CA that has ended
   std::vector<std::string> warnings;  // what could not be read
   std::int64_t until = 0;             // when the first of the others ends; 0: there is none

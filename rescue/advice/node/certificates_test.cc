@@ -121,16 +121,17 @@ TEST_CASE("ACaEndsForAllThatItHasSigned") {
   CHECK(node.At(kMade + 10 * kYear).refused.empty());
 }
 
-TEST_CASE("AClockThatWentBackIsSetAndNothingIsRenewed") {
+TEST_CASE("ACertificateThatIsNotValidYetMayHaveARightClock") {
   const auto faults = TestedNode().At(5);
-  CHECK(faults.is_clock);
   REQUIRE(faults.refused.size() == 2);
-  CHECK(faults.refused[0] ==
-        "the peer certificate /etc/kubernetes/pki/etcd/peer.crt is not valid until 2025-06-01, but "
-        "the "
-        "date on this machine is 1970-01-01");
-  CHECK(TextOf(RenewStep(testing::UsualNode("kubeadm"), faults))
-            .starts_with("set this machine's clock: date -s "));
+  CHECK(faults.early.contains(faults.refused[0]));
+  CHECK(faults.refused[0].starts_with(
+      "the peer certificate /etc/kubernetes/pki/etcd/peer.crt is not valid until 2025-06-01 "));
+  CHECK(faults.refused[0].ends_with(" UTC, and this machine's clock shows 1970-01-01 00:00 UTC"));
+  CHECK(TextOf(RenewStep(testing::UsualNode("kubeadm"), faults)) ==
+        "if this machine's clock is wrong, set it: date -u -s 'YYYY-MM-DD HH:MM'\n"
+        "if the clock is right, wait until that time, or issue them again:\n"
+        "on each control plane node: kubeadm certs renew all");
 }
 
 TEST_CASE("ACertificateThatCannotBeReadIsNoReasonToRefuse") {

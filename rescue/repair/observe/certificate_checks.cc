@@ -25,7 +25,10 @@ std::vector<std::string> CertificateWarnings(const datadir::Target& target) {
   for (std::string& text : faults.refused)
     text += ", so other members may be running although they appear to be lost";
   for (const std::string& text : faults.client_faults) {
-    faults.refused.push_back(text + ": clients cannot connect until the certificate is renewed");
+    faults.refused.push_back(text +
+                             (faults.early.contains(text)
+                                  ? ", so clients cannot connect yet"
+                                  : ": clients cannot connect until the certificate is renewed"));
   }
   // A file that a disk lacks may be on another disk. One warning is enough for a whole directory.
   if (!target.is_copy() && !faults.warnings.empty()) {
@@ -40,11 +43,13 @@ std::vector<causes::CertificateProblem> ListCertificateProblems(
   using Problem = causes::CertificateProblem;
   std::vector<Problem> problems;
   if (target.manifest() == nullptr) return problems;
-  for (const std::string& text : faults.refused) {
-    problems.push_back({Problem::Kind::kExpired, true, text});
-  }
-  for (const std::string& text : faults.client_faults) {
-    problems.push_back({Problem::Kind::kExpired, false, text});
+  for (const bool is_for_peers : {true, false}) {
+    for (const std::string& text : is_for_peers ? faults.refused : faults.client_faults) {
+      problems.push_back({.kind = Problem::Kind::kExpired,
+                          .is_for_peers = is_for_peers,
+                          .text = text,
+                          .is_early = faults.early.contains(text)});
+    }
   }
   std::ranges::copy(live.in_files, std::back_inserter(problems));
   // The remaining problems would only be consequences of that one.

@@ -76,21 +76,23 @@ RESCUE_FIELDS(causes::Configuration, name, file, is_pod, is_generated, checks_ow
               is_address_set, version, quota, new_peer_urls, new_client_urls, lists_only_itself,
               remove_force_flag, foreign_address, faults, ignored_lines, settings_file, places,
               is_on_docker_volume, has_default_directory, is_directory_guessed, is_port_taken);
-RESCUE_FIELDS(causes::CertificateProblem, kind, is_for_peers, text, cure, member);
+RESCUE_FIELDS(causes::CertificateProblem, kind, is_for_peers, text, cure, member, is_early);
 RESCUE_FIELDS(causes::RejoinObstacle, reason, cure);
 RESCUE_FIELDS(causes::RejoinSite, quota, how_to_raise_quota, free_bytes, max_learners,
               advertised_peer_urls, listen_peer_urls, listens_on, other_directory,
               forces_new_cluster, immovable, unwritable, cannot_start);
+RESCUE_FIELDS(causes::Slowness, warnings, syncs, writes, large_reads, longest, is_lasting);
+RESCUE_FIELDS(causes::KernelLog, is_unreadable, oom_kill, denial, device_error);
 RESCUE_FIELDS(causes::Log, command, lines, last_fatal, foreign_fatal, last_before_exit,
               keeps_restarting, was_signalled, is_signalled_repeatedly, has_script_failed,
-              supervisor_report, supervisor_command, longest_sync);
+              supervisor_report, supervisor_command, longest_sync, slowness);
 RESCUE_FIELDS(causes::Commands, target, target_options, directory, start, stop, confirm_stop,
               shut_down, restart, access, launcher, has_etcdctl, etcdctl, etcdctl_of_others,
               etcdctl_of_leader, is_etcdctl_portable, get_etcdctl, renew, rejoin, set_aside,
               untried, leave_layer, save_first, free_disk, free_quota);
 RESCUE_FIELDS(causes::Observations, is_copy, self, others, is_dns_down, endpoint_problem, data,
-              copies, access, search, process, configuration, certificates, site, log, commands,
-              checked, unchecked);
+              copies, access, search, process, configuration, certificates, site, log, kernel,
+              commands, checked, unchecked);
 
 inline std::string_view WordOf(Action action) { return Name(action); }
 
