@@ -256,6 +256,13 @@ Step ReadSupervisorLog(const Situation& s) {
           .is_one_line = has_command};
 }
 
+Step ReadKernelLogStep() {
+  return {
+      .sentence = "the kernel's log could not be read from here, so read it as root on the host",
+      .command = "dmesg | grep -i -e etcd -e limit -e denied -e error | tail",
+      .action = Action::kLook};
+}
+
 Members FindUnprovenPartners(const Situation& s) {
   if (!s.has_data() || (s.data.summary.revision <= 1 && s.data.summary.unapplied_writes == 0))
     return {};

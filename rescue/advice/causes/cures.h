@@ -59,6 +59,7 @@ Steps DiagnoseOn(const raftlog::Member& member);
 Steps DiagnoseAt(const StepPlace& place);
 // For an etcd that is stopped from outside.
 Step ReadSupervisorLog(const Situation& s);
+Step ReadKernelLogStep();
 // Returns the running members that this one would join if it were started, unless they are known
 // to have its history.
 Members FindUnprovenPartners(const Situation& s);

@@ -149,10 +149,20 @@ void QuoteLastError(const Situation& s, Diagnosis& diagnosis) {
   first.evidence += (first.evidence.empty() ? "" : "; ") + diagnosis.last_error;
 }
 
+void QuoteKernel(const Situation& s, Cause& first) {
+  // Most denials do no harm, so one counts only if etcd may have failed on it.
+  const bool is_denied = !s.responds() && (s.log.lines.empty() || s.Logs("data-unreadable") ||
+                                           DescribeExit(s.log).contains("permission denied"));
+  for (const std::string& line : {s.WasKilledForMemory() ? s.kernel.oom_kill : "",
+                                  is_denied ? s.kernel.denial : "", s.kernel.device_error}) {
+    if (line.empty() || line == first.evidence) continue;
+    (first.evidence.empty() ? first.evidence : first.details.emplace_back()) = line;
+  }
+}
+
 Steps AfterSaving(const Situation& s, Steps steps) {
   if (steps.empty() || !s.has_data()) return steps;
-  steps.insert(steps.begin(), s.commands.save_first.begin(), s.commands.save_first.end());
-  return steps;
+  return AfterCopy(s.commands.save_first, std::move(steps));
 }
 
 // Returns how the first command of this program in the steps is typed on a node without a shell.
@@ -322,6 +332,7 @@ Diagnosis Diagnose(const Observations& observations) {
     first.note.push_back({.sentence = std::string(kDataInLayer)});
   }
   QuoteLastError(situation, diagnosis);
+  QuoteKernel(situation, first);
   // Almost every cure ends etcd or replaces its pod, if only to change a flag.
   const bool only_refers =
       situation.serves && first.steps.size() == 1 && first.Does(Action::kDiagnose);

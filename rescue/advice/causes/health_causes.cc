@@ -107,6 +107,42 @@ Steps StepsOfHealthyMember(const Situation& s) {
            .action = Action::kLook}};
 }
 
+Step ExamineDisk(const Situation& s) {
+  return {
+      .sentence =
+          "look for disk errors, and take other load off this disk or move etcd to a faster one",
+      .command = fmt::format("dmesg | tail -n 50; findmnt -T {}", s.commands.directory),
+      .action = Action::kLook};
+}
+
+// Says what the warnings point to. etcd reports a sync itself only if that takes over a second.
+void DescribeSlowness(const Situation& s, Cause& cause) {
+  const Slowness& slow = s.log.slowness;
+  const bool has_large_reads = slow.syncs == 0 && 2 * slow.large_reads > slow.warnings;
+  std::string_view reason =
+      "They wait for other members, so the cause may be the network, or the disk or CPU of any "
+      "member";
+  if (slow.syncs > 0) {
+    reason = "They include slow syncs of the WAL, and so point to the disk";
+  } else if (has_large_reads) {
+    reason = "Most are large reads, so they point to a client, and not to the disk";
+  } else if (slow.writes > 0 || s.voters == 1) {
+    reason = "They point to the disk, unless this machine lacks CPU time";
+  }
+  cause.summary = fmt::format("etcd on {} is healthy, but slow.", s.name);
+  cause.note.insert(
+      cause.note.begin(),
+      {.sentence = fmt::format("in the last minute, etcd logged {} of slow requests, which took up "
+                               "to {:.1f} s. {}",
+                               Plural(slow.warnings, "# warning", "# warnings"),
+                               std::chrono::duration<double>(slow.longest).count(), reason)});
+  if (!cause.Does(Action::kNothing)) return;
+  cause.steps = {has_large_reads ? Step{.sentence = "find the client by the keys in the warnings",
+                                        .command = s.log.command,
+                                        .action = Action::kLook}
+                                 : ExamineDisk(s)};
+}
+
 }  // namespace
 
 Detected DiskStalls(const Situation& s) {
@@ -125,10 +161,7 @@ Detected DiskStalls(const Situation& s) {
                               "milliseconds",
                               s.log.longest_sync.count()),
       .note = Say("the data is not at fault, and a restart does not help"),
-      .steps = {{.sentence = "look for disk errors, and take other load off this disk or move etcd "
-                             "to a faster one",
-                 .command = fmt::format("dmesg | tail -n 50; findmnt -T {}", s.commands.directory),
-                 .action = Action::kLook}}};
+      .steps = {ExamineDisk(s)}};
 }
 
 Detected Stopped(const Situation& s) {
@@ -243,15 +276,17 @@ Detected Healthy(const Situation& s) {
     note.push_back({.sentence = "etcd was restarted several times, lately by a signal (SIGTERM)"});
     Append(note, Prefixed("unless you did that, ", {ReadSupervisorLog(s)}));
   }
-  return Cause{.severity = Severity::kNone,
-               .summary = fmt::format("etcd on {} is healthy.", s.name),
-               .evidence = !s.data.keys ? ""
-                           : *s.data.keys == 0
-                               ? "it serves no keys"
-                               : Plural(*s.data.keys, "it serves # key", "it serves # keys"),
-               .cure = Cure::kNone,
-               .note = std::move(note),
-               .steps = StepsOfHealthyMember(s)};
+  Cause cause{.severity = Severity::kNone,
+              .summary = fmt::format("etcd on {} is healthy.", s.name),
+              .evidence = !s.data.keys ? ""
+                          : *s.data.keys == 0
+                              ? "it serves no keys"
+                              : Plural(*s.data.keys, "it serves # key", "it serves # keys"),
+              .cure = Cure::kNone,
+              .note = std::move(note),
+              .steps = StepsOfHealthyMember(s)};
+  if (s.log.slowness.is_lasting) DescribeSlowness(s, cause);
+  return cause;
 }
 
 }  // namespace rescue::causes

@@ -115,17 +115,24 @@ Detected DataUnreadable(const Situation& s) {
   const bool is_logged = s.Logs("data-unreadable") && !s.is_directory_empty;
   if (s.responds() || (s.access.unusable.empty() && !is_logged)) return {};
   const std::string& user = s.access.etcd_user;
-  const bool is_owner_wrong = !s.access.unusable.empty() && !user.empty();
-  return Cause{
-      .summary = s.Failing("") + ": it cannot read or write its data directory.",
-      .evidence = s.access.unusable,
-      .note = s.access.unusable.empty() ? IfAlreadyCorrected(s) : Steps(),
-      .steps = {is_owner_wrong
-                    ? Step{.command = fmt::format("chown -R {0} {1} && chmod -R u+rwX {1}",
-                                                  ShellWord(user), s.commands.directory)}
-                    : Step{"correct the owner, the mode or the mount options",
-                           fmt::format("ls -lR {0}; findmnt -T {0}", s.commands.directory)}},
-      .is_only_logged = s.access.unusable.empty()};
+  Cause cause{.summary = s.Failing("") + ": it cannot read or write its data directory.",
+              .evidence = s.access.unusable,
+              .note = s.access.unusable.empty() ? IfAlreadyCorrected(s) : Steps(),
+              .is_only_logged = s.access.unusable.empty()};
+  if (!s.access.unusable.empty() && !user.empty()) {
+    cause.steps = {{.command = fmt::format("chown -R {0} {1} && chmod -R u+rwX {1}",
+                                           ShellWord(user), s.commands.directory)}};
+  } else if (!s.kernel.denial.empty()) {
+    cause.steps = {
+        {"SELinux or AppArmor denies the access, so correct the label of the files, or "
+         "etcd's profile",
+         "ls -lRZ " + s.commands.directory}};
+  } else {
+    cause.steps = {{"correct the owner, the mode, the SELinux label or the mount options",
+                    fmt::format("ls -lRZ {0}; findmnt -T {0}", s.commands.directory)}};
+    if (s.kernel.is_unreadable) cause.steps.push_back(ReadKernelLogStep());
+  }
+  return cause;
 }
 
 Detected FilesDeleted(const Situation& s) {

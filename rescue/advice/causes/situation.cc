@@ -179,6 +179,11 @@ bool Situation::DiedOf(std::string_view code) const {
   return !FindInLog(RowOf(code), last).empty();
 }
 
+bool Situation::WasKilledForMemory() const {
+  return !kernel.oom_kill.empty() && log.last_fatal.empty() && !log.was_signalled &&
+         !log.has_script_failed;
+}
+
 bool Situation::HasInvalidConfiguration() const {
   return !configuration.faults.empty() ||
          (!responds() && DiedOf("configuration-invalid") && !DiedOf("unknown-flag"));

@@ -65,6 +65,8 @@ struct Situation : Observations {
 
   // The same, if that message is what etcd has ended with.
   bool DiedOf(std::string_view code) const;
+  // Whether the kernel has killed etcd, and etcd has not ended in another way since.
+  bool WasKilledForMemory() const;
   // Whether the node's files, or etcd's log, show an error in etcd's settings.
   bool HasInvalidConfiguration() const;
   // Whether etcd may find its data elsewhere once its settings are corrected, as with --datadir,

@@ -60,6 +60,18 @@ Cause WithLastLines(const Situation& s, Cause cause) {
   return cause;
 }
 
+Cause KilledForMemory(const Situation& s) {
+  Cause cause{.summary = fmt::format("etcd on {} {} for lack of memory.", s.name,
+                                     s.log.keeps_restarting ? "keeps being killed" : "was killed"),
+              .evidence = s.kernel.oom_kill,
+              .note = Say("the data is not at fault"),
+              .steps = Reconfigure(s, fmt::format("raise etcd's memory limit {}; without a limit, "
+                                                  "free memory on this machine",
+                                                  InConfiguration(s, "ExecStart")))};
+  Append(cause.steps, Prefixed("then ", s.commands.start));
+  return cause;
+}
+
 Cause ScriptFailed(const Situation& s) {
   Cause cause = WithLastLines(
       s, {.summary = fmt::format("etcd on {} is never started: its start script or its supervisor "
@@ -231,6 +243,10 @@ Detected CrashLoop(const Situation& s) {
   const Log& log = s.log;
   // The loop may be met between two of its signals.
   if (s.process.is_running && !s.responds() && log.is_signalled_repeatedly) return Terminated(s);
+  if (s.WasKilledForMemory() &&
+      (!s.process.is_running || (!s.responds() && log.keeps_restarting))) {
+    return KilledForMemory(s);
+  }
   if (s.process.is_running || s.Logs("disk-full")) return {};
   const bool has_failed = !log.last_before_exit.empty() || !log.supervisor_report.empty();
   if (!has_failed && !log.keeps_restarting) return {};
@@ -247,6 +263,7 @@ Detected CrashLoop(const Situation& s) {
   if (!log.supervisor_command.empty() && log.supervisor_command != log.command) {
     cause.steps.push_back({.command = log.supervisor_command, .action = Action::kLook});
   }
+  if (s.kernel.is_unreadable) cause.steps.push_back(ReadKernelLogStep());
   Append(cause.steps, Prefixed("then ", s.commands.start));
   OfferReplacement(s, "if etcd exits again, replace this member", cause);
   return WithLastLines(s, std::move(cause));

@@ -20,6 +20,11 @@ std::string PlainText(std::string_view text);
 
 // Without blanks, line breaks and zeros at both ends.
 std::string_view Trimmed(std::string_view text);
+// Returns the rest of `text` after the first `mark`, or nothing.
+inline std::string_view TextAfter(std::string_view text, std::string_view mark) {
+  const std::size_t at = text.find(mark);
+  return at == std::string_view::npos ? std::string_view() : text.substr(at + mark.size());
+}
 // The line that has this letter; 1 is the first.
 std::size_t LineAt(std::string_view text, std::size_t position);
 // The name that was probably meant, with up to two letters wrong; else "".

@@ -28,10 +28,12 @@ Readiness FromDiagnosis(const observe::Observed& observed, bool has_probed) {
   if (observed.findings && observed.findings->backend) {
     ready.revision = observed.findings->backend->latest.main;
   }
+  if (observed.diagnosis.is_healthy() && observed.observations.log.slowness.is_lasting) {
+    ready.notes.push_back(observed.diagnosis.first().note.front().sentence);
+  }
   for (const causes::Cause& cause : observed.diagnosis.causes) {
     const bool was_not_asked = !has_probed && cause.code == "undetermined";
-    // Some learners are meant to stay, and must not raise an alert every day.
-    if (cause.cure != causes::Cure::kNone && !was_not_asked && cause.code != "learner") {
+    if (cause.cure != causes::Cure::kNone && !was_not_asked && !IsOnlyNoted(cause)) {
       ready.concerns.push_back(ToConcern(cause));
     }
   }

@@ -2,6 +2,7 @@
 
 #include <ranges>
 
+#include "rescue/common/base/text_encoding.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/live/cluster/etcd_client.h"
 #include "rescue/live/cluster/member_client.h"
@@ -13,12 +14,6 @@ constexpr std::chrono::seconds kToTellState{1};
 constexpr std::size_t kMaxMetricsBytes = 4 * kMiB;
 constexpr std::pair<std::string_view, etcd::AlarmType> kAlarmNames[] = {
     {"NOSPACE", etcd::AlarmType::kNoSpace}, {"CORRUPT", etcd::AlarmType::kCorrupt}};
-
-// Returns the rest of `text` after the first `prefix`, or nothing.
-std::string_view TextAfter(std::string_view text, std::string_view prefix) {
-  const std::size_t at = text.find(prefix);
-  return at == std::string_view::npos ? std::string_view() : text.substr(at + prefix.size());
-}
 
 // Prometheus prints large numbers with an exponent.
 std::optional<std::uint64_t> ParseSizeMetric(std::string_view metrics, std::string_view name) {

@@ -32,14 +32,6 @@ struct LogText {
   unsigned restarts = 0;
 };
 
-std::string ReadTail(const FileView& view, const std::string& path) {
-  const auto file = view.Open(path);
-  if (!file) return {};
-  const std::uint64_t size = std::min((*file)->size(), kMaxLogBytes);
-  const auto bytes = ReadExactly(**file, (*file)->size() - size, size);
-  return bytes ? std::string(AsText(*bytes)) : std::string();
-}
-
 // Reads the two newest of these files in the view: a pod has one for each start.
 LogText ReadNewest(const FileView& view, const std::vector<std::string>& paths, bool only_one) {
   std::set<std::pair<TimeNs, std::string>> files;
@@ -55,9 +47,9 @@ LogText ReadNewest(const FileView& view, const std::vector<std::string>& paths, 
   if (!only_one)
     log.restarts = static_cast<unsigned>(std::strtoul(LastName(newest).c_str(), nullptr, 10));
   if (files.size() > 1 && !only_one) {
-    log.texts.push_back(ReadTail(view, std::next(files.rbegin())->second));
+    log.texts.push_back(ReadLogTail(view, std::next(files.rbegin())->second));
   }
-  log.texts.push_back(ReadTail(view, newest));
+  log.texts.push_back(ReadLogTail(view, newest));
   return log;
 }
 
@@ -281,6 +273,14 @@ void AddFailureOfDistribution(const datadir::Target& target, const observe::Node
 }
 
 }  // namespace
+
+std::string ReadLogTail(const FileView& view, const std::string& path) {
+  const auto file = view.Open(path);
+  if (!file) return {};
+  const std::uint64_t size = std::min((*file)->size(), kMaxLogBytes);
+  const auto bytes = ReadExactly(**file, (*file)->size() - size, size);
+  return bytes ? std::string(AsText(*bytes)) : std::string();
+}
 
 EtcdLog ReadEtcdLog(const datadir::Target& target, const observe::NodeView& node,
                     const LocalProcess& process) {

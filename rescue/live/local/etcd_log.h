@@ -8,6 +8,9 @@
 
 namespace rescue::live {
 
+// Returns the end of a log file, or an empty string.
+std::string ReadLogTail(const FileView& view, const std::string& path);
+
 // A log is left out if the data or the configuration changed after its last line.
 EtcdLog ReadEtcdLog(const datadir::Target& target, const observe::NodeView& node,
                     const LocalProcess& process);

@@ -4,6 +4,7 @@
 
 #include "rescue/common/base/text_encoding.h"
 #include "rescue/live/local/log_record.h"
+#include "rescue/live/local/slow_requests.h"
 
 namespace rescue::live {
 namespace {
@@ -11,6 +12,7 @@ namespace {
 constexpr std::size_t kMaxLineLength = 4000;
 constexpr std::size_t kMaxShownLength = 300;
 constexpr std::int64_t kRecentSeconds = 60;
+constexpr std::int64_t kWarmUpSeconds = 10;  // in which slow requests are normal
 // kubelet waits up to five minutes between two starts.
 constexpr std::int64_t kCrashLoopSeconds = 1200;
 constexpr std::int64_t kShortRunSeconds = 300;
@@ -86,23 +88,10 @@ unsigned VersionIn(const std::string& line) {
   return 0;
 }
 
-// Of `"took":"1m2.5s"`, or in etcd 3.4 of "sync duration of 2.5s".
-std::chrono::seconds SlowSyncIn(const std::string& line) {
-  const std::string_view mark =
-      line.contains("slow fdatasync") ? R"("took":")" : "sync duration of ";
-  const std::size_t at = line.find(mark);
-  if (at == std::string::npos) return {};
-  char* unit = nullptr;
-  const long number = std::clamp(std::strtol(&line[at + mark.size()], &unit, 10), 0L, 1'000'000L);
-  const std::string_view rest(unit + std::strspn(unit, ".0123456789"));
-  if (rest.starts_with('s')) return std::chrono::seconds(number);
-  return rest.starts_with('m') && !rest.starts_with("ms") ? std::chrono::minutes(number)
-                                                          : std::chrono::minutes(0);
-}
-
 // One run of etcd, from its start to its end.
 struct LoggedRun {
   EtcdLog result;
+  SlownessCounter slowness;
   std::string last_line;
   std::int64_t first_time = 0;
   std::int64_t last_time = 0;
@@ -249,7 +238,11 @@ class RunSplitter {
     log.lines.push_back(WithoutControls(line, kMaxLineLength));
     if (record.time == 0 || record.time < context_.now - kRecentSeconds) return;
     run.result.recent.push_back(log.lines.back());
-    log.longest_sync = std::max(log.longest_sync, SlowSyncIn(log.lines.back()));
+    log.longest_sync = std::max(
+        log.longest_sync, std::chrono::floor<std::chrono::seconds>(SlowSyncIn(log.lines.back())));
+    if (!run.has_etcd_lines() || record.time >= run.first_time + kWarmUpSeconds) {
+      run.slowness.Take(record.time, log.lines.back());
+    }
   }
 
   const LogContext& context_;
@@ -312,6 +305,7 @@ EtcdLog ParseEtcdLog(const std::vector<std::string>& texts, const LogContext& co
   log.was_signalled = !ended.empty() && ended.back().was_signalled;
   log.is_signalled_repeatedly = EndsInShortRuns(ended, context, &LoggedRun::was_signalled);
   log.keeps_restarting = keeps_restarting;
+  log.slowness = run->slowness.Sum();
   return std::move(run->result);
 }
 

@@ -11,6 +11,7 @@
 #include "rescue/live/cluster/running_copies.h"
 #include "rescue/live/local/directories.h"
 #include "rescue/live/local/etcd_network.h"
+#include "rescue/live/local/kernel_log.h"
 #include "rescue/live/local/logged_urls.h"
 #include "rescue/live/local/rejoin_site.h"
 #include "rescue/live/local/tls_files.h"
@@ -101,6 +102,11 @@ void NodeSource::FindProcess(Observation& observation) {
 void NodeSource::ReadLog(Observation& observation) {
   log_ = ReadEtcdLog(observation.target, observation.node, process_);
   observation.seen.log = log_.log;
+  if (!observation.target.is_copy() && !observation.target.name.empty()) {
+    observation.seen.kernel =
+        ReadKernelLog(observation.target, process_.observed,
+                      observation.findings != nullptr ? observation.findings->last_written : 0);
+  }
   if (process_.observed.is_running) return;
   observation.seen.process.overdue = FindOverdueStart(observation.target, observation.node, log_);
 }

@@ -15,6 +15,7 @@ import foreign_disks
 import full_disks
 import interrupted
 import keys
+import kernel_log
 import nfs
 import node_disks
 import one_restore
@@ -517,7 +518,7 @@ CASES = {
     **opened.CASES,
     **ways.CASES,
 }
-GROUPS = [*selection.one_group_each(CASES | full_disks.CASES | nfs.CASES), raid.GROUP]
+GROUPS = [*selection.one_group_each(CASES | full_disks.CASES | kernel_log.CASES | nfs.CASES), raid.GROUP]
 
 
 def fixture_cases(root):

@@ -81,6 +81,27 @@ def disk_stalls(lab):
     expect(lab, "disk-stalls", names="a sync of the WAL took")
 
 
+@scene()
+def slow_disk(lab):
+    """etcd reports no sync below one second, but the requests that wait for them."""
+    member, = lab.start(1)
+
+    def diagnose():
+        lab.shell("etcdctl put slow 1 & etcdctl put slow 2 & etcdctl get slow; wait")
+        done = lab.rescue.run("diagnose", member.data)
+        check(done.status == 0, done.describe())
+        return "but slow" in done.stdout and " ".join(done.stdout.split())
+
+    check(not diagnose(), "a fast etcd is called slow")
+    with subprocess.Popen(["strace", "-f", "-qq", "-o", "/dev/null", "-e", "trace=fdatasync", "-e",
+                           "inject=fdatasync:delay_enter=700ms", "-p", str(member.etcd.process.pid)]) as tracer:
+        try:
+            said = lab.wait("the note", diagnose)
+        finally:
+            tracer.send_signal(signal.SIGINT)
+    check("warnings of slow requests" in said and "point to the disk" in said and "nothing to do" not in said, said)
+
+
 @scene("peers-unresolved", only=is_newest_3_5)
 def name_is_gone(lab):
     hosts = "127.0.0.1 localhost\n"

@@ -1,4 +1,4 @@
-"""A healthy cluster under full write load and CPU starvation is never diagnosed as anything else."""
+"""A healthy cluster under full write load and CPU starvation is never diagnosed as anything else, or as slow."""
 
 import collections
 import concurrent.futures
@@ -55,7 +55,7 @@ def run(bench, version):
         with concurrent.futures.ThreadPoolExecutor(RUNS_AT_ONCE) as pool:
             for diagnosis, took in pool.map(diagnose, range(RUNS)):
                 seconds.append(took)
-                causes[diagnosis["cause"]] += 1
+                causes["slow" if "slow" in diagnosis["causes"][0]["summary"] else diagnosis["cause"]] += 1
                 if not diagnosis["healthy"]:
                     print(diagnosis, flush=True)
     finally:
