@@ -23,7 +23,8 @@ TEST_CASE("TheMainSceneHasFiveScreensAndEndsWithWhatToDoNext") {
   const View view = Show(story.model);
   CHECK(view.step == 5);
   CHECK(view.steps == 5);
-  CHECK(view.body.front().text ==
+  CHECK(view.body.front().text == "The changes were written and verified; safe to boot: yes.");
+  CHECK(view.body.at(1).text ==
         "control-plane000001 was rescued on /dev/vdb (serial vol0a1b2c3d4e5f6a7bb).");
   CHECK(std::ranges::any_of(view.body, [](const Line& line) {
     return line.style == Style::kCommand && line.text == "constellation recover";

@@ -42,7 +42,10 @@ Page DonePage(const Model& model) {
     }
     page.Say("The original problem, such as quorum loss, is back, so etcd will stay down.");
   } else {
-    page.Say(DescribeResult(model, model.result));
+    // A screen is read from the top, unlike the client's output, which ends with the result.
+    guide::Description description = DescribeResult(model, model.result);
+    page.Say(std::move(description.notice));
+    page.Say(std::move(description.body));
   }
   AddLeave(model, page);
   page.Add(Choice{CanUndo(model) ? "More: save the report, undo, start over"

@@ -181,27 +181,38 @@ void AddGivenSecret(const Model& model, Page& page) {
   }
 }
 
+bool HasOwnKeys(const disk::FoundDisk* other_kind) {
+  return other_kind != nullptr && (secret::IsTalosVolume(other_kind->partition) ||
+                                   disk::HasTpmToken(*other_kind->inside.header));
+}
+
+bool CanUseTpm(const Model& model) {
+  return model.sealed && model.sealed->has_value() && model.purpose != Purpose::kSeal &&
+         !model.is_tpm_spent;
+}
+
+bool PrefersTpm(const Model& model) {
+  return CanUseTpm(model) && !model.is_key_restricted && !model.has_tpm_refused;
+}
+
+void AddTpm(const Model& model, Page& page) {
+  if (!CanUseTpm(model)) return;
+  if (page.view.focus < 0 && PrefersTpm(model) && !model.declines_given_secret) page.FocusNext();
+  page.Add(Choice{"Use the secret in this machine's TPM"}, [](Model& m) {
+    m.spend_last_try = false;
+    return UseTpm(m, SecretBytes());
+  });
+}
+
 // A source that the machine was set up with is the default.
 void AddSources(const Model& model, const disk::FoundDisk* other_kind, Page& page) {
-  if (other_kind != nullptr && (secret::IsTalosVolume(other_kind->partition) ||
-                                disk::HasTpmToken(*other_kind->inside.header))) {
+  if (HasOwnKeys(other_kind)) {
     AddDefault(
         "Try the keys that are on this machine or on the disk",
         [](Model& m) { return UseSecret(m, SecretFrom()); }, page);
   }
   AddGivenSecret(model, page);
-  const bool is_sealed = model.sealed && model.sealed->has_value();
-  if (is_sealed && model.purpose != Purpose::kSeal && !model.is_tpm_spent) {
-    if (page.view.focus < 0 && !model.is_key_restricted && !model.has_tpm_refused) {
-      page.FocusNext();
-      page.Say("Press Enter to use the secret in this machine's TPM, or enter it below.",
-               Style::kStrong);
-    }
-    page.Add(Choice{"Use the secret in this machine's TPM"}, [](Model& m) {
-      m.spend_last_try = false;
-      return UseTpm(m, SecretBytes());
-    });
-  }
+  AddTpm(model, page);
   for (const disk::FoundDisk& disk : OtherDisks(model)) {
     const std::string usual = other_kind == nullptr ? "constellation-mastersecret.json" : "";
     page.Add(Choice{"Read a file on " + DescribeOtherDisk(disk)}, [disk, usual](Model& m) {
@@ -215,7 +226,7 @@ void AddSources(const Model& model, const disk::FoundDisk* other_kind, Page& pag
     page.Add(Choice{"Continue without the locked disks"},
              [](Model& m) { return ExamineMarked(m, std::nullopt); });
   }
-  if (is_sealed && model.is_tpm_spent) {
+  if (model.sealed && model.sealed->has_value() && model.is_tpm_spent) {
     page.Add(
         Choice{.label = "To use the secret in the TPM again, reboot first", .selectable = false},
         nullptr);
@@ -298,9 +309,14 @@ void SayHowToEnterIt(const Model& model, const disk::FoundDisk* other_kind, Page
       page);
 }
 
-// Whether the program was started with a secret, and nothing speaks against using it.
+bool WasSecretGiven(const Model& model) {
+  return model.setup.has_secret_file || !model.setup.credential.empty();
+}
+
+// Whether the program or the TPM has a secret, and nothing speaks against using it.
 bool NeedsOnlyEnter(const Model& model) {
-  const bool is_given = model.setup.has_secret_file || !model.setup.credential.empty();
+  const bool is_given =
+      WasSecretGiven(model) || (PrefersTpm(model) && !HasOwnKeys(OtherKindOfDisk(model)));
   const bool was_tried = model.tries > 0 || !model.notice.empty() ||
                          (model.purpose == Purpose::kRescue && !model.unlocked.empty());
   return is_given && !was_tried && !model.declines_given_secret && model.secret.empty();
@@ -310,10 +326,12 @@ void AskForTheSecret(const Model& model, Page& page) {
   const disk::FoundDisk* const other_kind = OtherKindOfDisk(model);
   SayWhySecretIsNeeded(model, page);
   if (NeedsOnlyEnter(model)) {
-    page.view.question = "The secret has been given already. Press Enter to use it.";
+    page.view.question = WasSecretGiven(model)
+                             ? "The secret has been given already. Press Enter to use it."
+                             : "The secret is sealed to the TPM. Press Enter to use it.";
     page.view.takes_secret = true;  // Typing or pasting one shows the field, and is not echoed.
     page.on_enter = TakeTypedSecret;
-    AddGivenSecret(model, page);
+    WasSecretGiven(model) ? AddGivenSecret(model, page) : AddTpm(model, page);
     page.Add(Choice{"Use another secret"}, [](Model& m) {
       m.declines_given_secret = true;
       return AskFor(m, SecretStep::kSecret);

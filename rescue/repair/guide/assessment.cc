@@ -185,13 +185,20 @@ const etcd::OwnPart& WritesOnlyOn(const Assessment& assessment, std::size_t othe
                                     PositionInCluster(assessment, other));
 }
 
+std::vector<etcd::Copy> OtherCopies(const std::vector<Examined>& all,
+                                    const Assessment& assessment) {
+  std::vector<etcd::Copy> others;
+  for (const std::size_t i : assessment.cluster) {
+    if (i != assessment.chosen) others.push_back(all[i].data);
+  }
+  return others;
+}
+
 etcd::Cost CostOnOtherDisks(const std::vector<Examined>& all, const Assessment& assessment,
                             std::vector<etcd::Copy> unread,
                             const std::optional<backup::Moment>& restored) {
   std::vector<etcd::Copy> others = std::move(unread);
-  for (const std::size_t i : assessment.cluster) {
-    if (i != assessment.chosen) others.push_back(all[i].data);
-  }
+  std::ranges::move(OtherCopies(all, assessment), std::back_inserter(others));
   return restored ? session::KeepBackup(*restored, std::move(others)).cost
                   : session::KeepCopy(all[assessment.chosen].data, std::move(others)).cost;
 }

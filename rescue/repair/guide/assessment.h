@@ -57,5 +57,7 @@ const etcd::OwnPart& WritesOnlyOn(const Assessment& assessment, std::size_t othe
 etcd::Cost CostOnOtherDisks(const std::vector<Examined>& all, const Assessment& assessment,
                             std::vector<etcd::Copy> unread,
                             const std::optional<backup::Moment>& restored);
+// Returns the data of the cluster's members, except for the chosen one.
+std::vector<etcd::Copy> OtherCopies(const std::vector<Examined>& all, const Assessment& assessment);
 
 }  // namespace rescue::guide

@@ -165,12 +165,27 @@ BackupList ListBackups(const Examined& examined, const std::vector<FoundBackup>&
   return list;
 }
 
-std::vector<std::string> LossesInBackups(const Examined& examined, const session::Source& source) {
+std::vector<std::string> LossesInBackups(const Examined& examined, const session::Source& source,
+                                         const std::vector<etcd::Copy>& other_disks) {
   const etcd::WayOut* const way = examined.FindWay(source);
   std::vector<std::string> lines;
   if (way == nullptr || way->is_best) return lines;
-  for (const auto& [backup, part] : way->only_in_backups)
-    lines.push_back(etcd::DescribeLoss(part, "this member", {backup}));
+  const auto describe = [](const etcd::OwnPart& part, const std::vector<std::string>& holders) {
+    return etcd::DescribeLoss(part, "this member", holders);
+  };
+  std::map<std::string, std::vector<std::string>> holders;  // of each loss
+  for (const auto& [backup, part] : way->only_in_backups) {
+    holders[describe(part, {})].push_back(backup);
+  }
+  for (const etcd::Copy& other : other_disks) {
+    const etcd::Parting parting = etcd::FindParting(examined.data, other);
+    if (other.usable() && etcd::NeedsConsent(etcd::JudgeLoss(parting.Reversed()))) {
+      holders.erase(describe(parting.second, {}));
+    }
+  }
+  for (const auto& [loss, backups] : holders) {
+    lines.push_back(describe(way->only_in_backups.at(backups.front()), backups));
+  }
   return lines;
 }
 

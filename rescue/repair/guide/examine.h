@@ -92,8 +92,10 @@ struct BackupList {
   std::string doubt;                 // why the first one is not the default; empty if it is
 };
 BackupList ListBackups(const Examined& examined, const std::vector<FoundBackup>& attached);
-// Returns a line for each backup with writes that a repair from this source gives up.
-std::vector<std::string> LossesInBackups(const Examined& examined, const session::Source& source);
+// Returns a line for each loss that a repair from this source causes in the backups. It leaves out
+// a loss that the caller states already for one of `other_disks`.
+std::vector<std::string> LossesInBackups(const Examined& examined, const session::Source& source,
+                                         const std::vector<etcd::Copy>& other_disks = {});
 session::ChangeRequest ChangeToRestore(const Examined& examined, session::Source source);
 
 // Returns a request that names the place and can unlock it.

@@ -29,8 +29,19 @@ std::vector<std::string> LossesOf(const session::Outcome& outcome, std::string_v
 }
 
 std::vector<std::string> LossesElsewhere(const Situation& situation, const Proposal& proposal) {
-  std::vector<std::string> losses = CostBeside(situation, proposal.outcome).lost;
-  std::ranges::move(LossesInBackups(situation.chosen(), proposal.change.source),
+  const session::Outcome& outcome = proposal.outcome;
+  const Examined& chosen = situation.chosen();
+  // The plan of a restore states what this member loses, and the other disks may have only that.
+  const bool is_in_plan =
+      outcome.backup && !outcome.plan->facts.loss.none() && chosen.data.usable() &&
+      chosen.data.damage.empty() &&
+      CostOnOtherDisks(situation.examined, situation.assessment, UnreadDisks(situation), {})
+          .lost.empty();
+  std::vector<std::string> losses;
+  if (!is_in_plan) losses = CostBeside(situation, outcome).lost;
+  std::vector<etcd::Copy> stated;
+  if (!outcome.backup) stated = OtherCopies(situation.examined, situation.assessment);
+  std::ranges::move(LossesInBackups(chosen, proposal.change.source, stated),
                     std::back_inserter(losses));
   return losses;
 }

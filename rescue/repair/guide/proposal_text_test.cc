@@ -58,6 +58,39 @@ TEST_CASE("TheConfirmationSuggestsABackupOnlyIfNoneWasFound") {
   CHECK_FALSE(scene.Shows(suggestion));
 }
 
+TEST_CASE("ARestoreListsItsLossOnceBesideASecondDiskWithTheSameObjects") {
+  const rescue::testing::TemporaryDirectory temporary;
+  std::vector<Place> places;
+  for (const std::string name : {"newer", "third", "older"}) {
+    std::filesystem::create_directory(temporary.path() / name);
+    places.push_back({temporary.path() / name / "etcd", "", ""});
+    testing::MakeVariant(name, places.back().data_directory);
+  }
+  const std::string backup = temporary.path() / "older.db";
+  std::filesystem::copy_file(JoinPath(places.back().data_directory, etcd::kBackendPath), backup);
+  places.pop_back();
+  const auto request_for = [](const Place& place) {
+    session::Request request;
+    request.live = live::ThisNode();
+    request.data_directory = place.data_directory;
+    return request;
+  };
+  session::Observer silent;
+  Situation situation;
+  situation.examined = Examine(places, request_for, silent);
+  situation.assessment = Assess(situation.examined, {});
+  session::Request request = request_for(situation.chosen().place);
+  request.command = session::Command::kPlan;
+  request.change = ChangeToRestore(situation.chosen(), session::Source::Restore(backup));
+  Proposal proposal;
+  proposal.change = request.change;
+  REQUIRE(session::Run(request, silent, proposal.outcome));
+  REQUIRE(CostBeside(situation, proposal.outcome).lost.size() == 1);
+  CHECK(DescribeProposal(situation, proposal).losses ==
+        std::vector<std::string>{"80 objects: 80 ConfigMaps in default",
+                                 "this member is newer than the backup"});
+}
+
 TEST_CASE("AWarningIsNeverLeftOutForItsText") {
   Scene scene("newer");
   scene.situation.examined.front().backups.push_back({"/dev/vdc", "/snapshot.db"});
