@@ -50,6 +50,11 @@ const char* ConfirmingSuffix(const RefusedCommand& refused) {
   return refused.command == session::Command::kPlan || refused.has_prompt ? "" : " --yes";
 }
 
+// Returns the command to repeat once the obstacle is gone. A dry run stays a dry run.
+std::string ApplyAgain(const RescueWords& words) {
+  return words.next.apply + (words.is_dry_run ? " --dry-run" : "");
+}
+
 bool NeedsUndo(const RefusedCommand& refused) {
   return refused.error.code == "unfinished-journal" || refused.error.code == "already-repaired" ||
          refused.outcome.applied;
@@ -92,7 +97,7 @@ std::vector<report::AnswerLine> LinesAfterRefusal(const RefusedCommand& refused,
   // The diagnosis does not know the backup, and would advise joining the cluster that is in its way.
   if (error.code == "members-answer" && !error.steps.empty()) {
     Steps steps = error.steps;
-    if (!words.next.apply.empty()) steps.back().command = words.next.apply;
+    if (!words.next.apply.empty()) steps.back().command = ApplyAgain(words);
     report::SaySteps("next", steps, next);
     return next;
   }
@@ -162,7 +167,7 @@ std::vector<report::AnswerLine> LinesForServingCluster(const RefusedCommand& ref
     Steps steps = {Heading(
         "to replace its data with the backup, stop etcd on every member, and restore it here")};
     if (!stop.empty()) Append(steps, procedures::WithCommand({.action = Action::kStop}, stop));
-    steps.push_back({.command = words.next.apply, .action = Action::kRestore});
+    steps.push_back({.command = ApplyAgain(words), .action = Action::kRestore});
     report::SaySteps("otherwise", steps, lines);
   }
   return lines;

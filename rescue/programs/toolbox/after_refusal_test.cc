@@ -67,6 +67,15 @@ TEST_CASE("ACommandThatAcceptsALossOrARiskIsNeverBehindNext") {
   CHECK(unconfirmed.Text() == "[override] apply DIR --yes\n");
 }
 
+TEST_CASE("ARefusedDryRunStaysADryRun") {
+  RefusalScene scene("members-answer");
+  scene.command = session::Command::kPlan;
+  scene.error.steps = {{.sentence = "stop etcd on every member"}, {.command = "restore"}};
+  CHECK(scene.Text().ends_with("] apply DIR\n"));
+  scene.words.is_dry_run = true;
+  CHECK(scene.Text().ends_with("] apply DIR --dry-run\n"));
+}
+
 TEST_CASE("AnObstacleComesBeforeTheCommand") {
   RefusalScene scene("no-name");
   scene.Add({"--name", "a"}).first = Error(ErrorKind::kRefused, "in-use", "etcd runs", "stop it");

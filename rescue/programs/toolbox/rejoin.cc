@@ -172,7 +172,7 @@ Steps RejoinCommand::StepsAfter(const Error& error, const rejoin::Outcome& outco
 
 int RejoinCommand::Run(const Typed& typed) const {
   rejoin::Request complete = request;
-  complete.command = Repeated(typed);
+  complete.command = Repeated(typed) + (dry_run ? " --dry-run" : "");
   complete.has_consent = yes && !dry_run;
   complete.timeout = std::chrono::seconds(timeout);
   complete.access = WithSchemes(request.access);

@@ -248,6 +248,8 @@ def corrupt_leader(bench, version):
         set_alarm(member.client, member.id(), "CORRUPT")
         error = member.check_refused("access-denied")["error"]
         check("--cert and --key" in error["hint"] and error["steps"][0]["command"].endswith(" --user root"), str(error))
+        error = member.check_refused("access-denied", "--dry-run")["error"]
+        check("--dry-run" in error["steps"][0]["command"].split(), "a refused dry run recommends the real run: %s" % error)
         member.check_refused("access-denied", "--user=root", stdin="wrong\n")
         with open(bench.path("password"), "w") as file:
             file.write(PASSWORD)
