@@ -155,6 +155,22 @@ TEST_CASE("ApplyDoesNotPassOverABetterOrUnreadableCopy") {
   CHECK(MayApply(seen, {})->left_behind.empty());
 }
 
+TEST_CASE("ACopyThatWasSetAsideNeedsConsentIfItsLossIsUnknown") {
+  Observations seen = WorldWith({.disk = MemberWith(12), .aside = MemberWith(6)}).SeenFrom(0);
+  CHECK(MayApply(seen, {}));
+  // It has fewer writes, and nothing shows whether they are of the same history.
+  etcd::Copy& aside = seen.copies.front().data;
+  aside.keys = nullptr;
+  aside.samples.clear();
+  aside.terms.clear();
+  aside.cluster_id = 2;
+  const etcd::Parting parting = etcd::FindParting(aside, seen.data.summary);
+  REQUIRE(etcd::JudgeLoss(parting).certainty == etcd::Certainty::kUnknown);
+  const auto permit = MayApply(seen, {});
+  CHECK((!permit && permit.error().code == "better-copy"));
+  CHECK(MayApply(seen, {.accepts_loss = true}).value().left_behind.size() == 1);
+}
+
 TEST_CASE("AnIntactCopyOnThisMachineIsTheBaseForACorruptDatabase") {
   Disk corrupt = MemberWith(12);
   corrupt.is_corrupt = true;

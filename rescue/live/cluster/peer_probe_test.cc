@@ -9,6 +9,7 @@
 
 #include "rescue/live/cluster/live_members.h"
 #include "rescue/live/cluster/member_checks.h"
+#include "rescue/live/cluster/members.h"
 
 namespace rescue::live {
 namespace {
@@ -128,6 +129,22 @@ TEST_CASE("AMemberWhosePeerPortIsBlockedIsFoundOnItsClientPort") {
   CHECK(Only(member).has_leader.is_yes());
   member.id = 9;  // so another etcd has that address
   CHECK(Only(member).has_leader.is_unknown());
+}
+
+TEST_CASE("AMemberWhoseClientPortHangsDoesNotServe") {
+  const auto reads_with = [](const Server& client_port) {
+    MemberSurvey survey;
+    survey.local = {.member = MemberAt(7, "http://127.0.0.1:1"),
+                    .contact = Contact::kAnswered,
+                    .read = ReadCheck::kConfirmed,
+                    .client_urls = {client_port.url()}};
+    causes::Observations seen;
+    seen.self.reach = causes::Reach::kHasLeader;
+    CheckService(datadir::Target(), survey, seen);
+    return seen.self.reads;
+  };
+  CHECK(reads_with(Server({{"/version", Ok("{}")}})).is_yes());
+  CHECK(reads_with(Server({})).is_no());
 }
 
 TEST_CASE("OnlyTheMembersOwnMachineAsks") {

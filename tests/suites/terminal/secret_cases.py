@@ -5,6 +5,7 @@ import json
 import os
 import time
 
+from etcdlab.waiting import wait_until
 from terminals import DIRECTORIES, SITUATION, Pty, check, environment, word_of
 
 PART = 8            # so many characters of a secret are a part of it
@@ -259,6 +260,34 @@ def a_secret_leaves_no_trace(bench):
     return "three wrong secrets, %d bytes looked at" % len(record)
 
 
+def is_in_memory(process, text):
+    """Whether the process' writable memory has the text. Only root can read it."""
+    with open(f"/proc/{process.pid}/maps") as maps, open(f"/proc/{process.pid}/mem", "rb", buffering=0) as memory:
+        for span, permissions, *_ in map(str.split, maps.readlines()):
+            begin, end = (int(address, 16) for address in span.split("-"))
+            if permissions.startswith("rw") and text.encode() in os.pread(memory.fileno(), end - begin, begin):
+                return True
+    return False
+
+
+def a_typed_secret_is_wiped(bench):
+    """It leaves the wizard's memory as soon as it is cleared, abandoned or refused."""
+    text, parts = as_pasted(bench.other_secret)
+    with Pty(bench.wizard("--disk", bench.locked_disk()), environment=environment("xterm-256color")) as line:
+        to_secret(line)
+        for key, then in (("\x15", None), ("\r", "2 of 3"), ("\x1b", "Which disks")):
+            for character in text.replace("\n", ""):
+                line.send(character)
+                time.sleep(0.02)  # A paste would be taken at once.
+            line.wait_picture("Master secret received")
+            check(is_in_memory(line.process, parts["key"]), "the search does not find a secret that is there")
+            line.send(key)
+            if then:
+                line.wait_picture(then)
+            wait_until(f"the secret to be wiped after {key!r}", lambda: not is_in_memory(line.process, parts["key"]))
+    return "wiped after Ctrl-U, a refusal and Esc"
+
+
 AFTER = "; s=$?; IFS= read -r -t 1 rest; echo \"left: [$rest] $s\""
 
 
@@ -291,5 +320,6 @@ ALL = {
     "secret-never-in-line-mode": never_in_line_mode,
     "secret-taken-at-once": taken_at_once,
     "secret-leaves-no-trace": a_secret_leaves_no_trace,
+    "secret-is-wiped": a_typed_secret_is_wiped,
     "secret-never-on-the-command-line": never_on_the_command_line,
 }
