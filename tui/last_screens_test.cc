@@ -37,8 +37,50 @@ TEST_CASE("TheStepsOfAnEarlierRescueAreThoseThatFollowedIt") {
   story.Work();
   story.model.examined.front().proposal->outcome.former->document = document;
   story.Choose("Show the steps");
-  CHECK(BodyOf(story.model) == after_rescue);
+  const auto below_result = [](const std::string& body) { return body.substr(body.find('\n')); };
+  CHECK(below_result(BodyOf(story.model)) == below_result(after_rescue));
   CHECK(Says(story.model, "safe to boot: yes"));
+}
+
+TEST_CASE("TheLastScreenBeginsWithTheResultAndFits") {
+  for (const std::vector<std::string>& disks :
+       {std::vector<std::string>{"newer"}, {"full"}, {"emptied", "backup"}}) {
+    Story story(disks);
+    ToSituation(story);
+    while (story.model.screen != Screen::kConfirm) {
+      story.Press("enter");
+      if (story.model.work.running) story.Work();
+    }
+    Confirm(story);
+    story.Work();
+    // Azure's disks are named by a UUID, which takes a second row.
+    for (disk::FoundDisk& disk : story.model.disks) disk.serial += " 6ffd4215-12a3-42f6";
+    std::vector<raftlog::Member>& removed = story.model.result.plan->cluster.removed;
+    for (const std::uint64_t number : {3U, 4U}) {
+      if (disks.front() != "newer") break;
+      raftlog::Member member = removed.front();
+      member.name.back() = static_cast<char>('0' + number);
+      removed.push_back(std::move(member));
+    }
+    std::set<std::string> names = {story.model.result.plan->cluster.survivor.name};
+    for (const raftlog::Member& member : removed) names.insert(member.name);
+    story.model.names = ShortNames(std::vector{names});
+    INFO(TextOf(Show(story.model)));
+    CHECK(Show(story.model).body.front().text.starts_with("The changes were written and verified"));
+    const Frame frame = Draw(Show(story.model), {24, 80}, "");
+    CHECK(frame.page == frame.body_rows);
+  }
+}
+
+TEST_CASE("WithASealedSecretTheSecretScreenOnlyAsksForEnter") {
+  Story story;
+  story.model.setup.tpm = true;
+  ToSecret(story);
+  CHECK(Show(story.model).fields.empty());
+  CHECK(Show(story.model).body.size() == 1);
+  CHECK(FocusedChoice(story.model) == "Use the secret in this machine's TPM");
+  story.Choose("Use another secret");
+  CHECK(Show(story.model).focused_field() != nullptr);
 }
 
 TEST_CASE("AfterAnInterruptedWriteEnterUndoesItAndGoesOnToTheRescue") {

@@ -401,8 +401,8 @@ nlohmann::json ToJson(const Diagnosis& diagnosis) {
                       {"summary", cause.summary},
                       {"evidence", std::move(evidence)},
                       {"cure", Name(cause.cure)},
-                      {"note", TextOf(cause.note)},
-                      {"next", TextOf(cause.steps)},
+                      {"note", TextOf(WithoutHere(cause.note))},
+                      {"next", AsScript(cause.steps).text()},
                       {"steps", rescue::ToJson(cause.steps)}});
   }
   const Cause& first = diagnosis.first();

@@ -335,12 +335,13 @@ Detected AddressChanged(const Situation& s) {
     cause.steps = Say("wait for the node to update its member's address", Action::kWait);
     return cause;
   }
-  cause.note = WithPlaces(s.commands.get_etcdctl, {}, {});
+  cause.note = s.commands.get_etcdctl;
   const std::string update = fmt::format("member update {} --peer-urls={}",
                                          raftlog::FormatMemberId(s.self.member.id), ShellWord(now));
-  cause.steps = {s.serves ? Step{.command = fmt::format("{} {}", s.commands.etcdctl, update)}
-                          : Step{"run this on a member that has a leader",
-                                 fmt::format("{} {}", s.commands.etcdctl_of_others, update)}};
+  cause.steps = {s.serves
+                     ? Step{.command = fmt::format("{} {}", s.commands.etcdctl, update)}
+                     : Step{.command = fmt::format("{} {}", s.commands.etcdctl_of_others, update),
+                            .place = StepPlace::Other("on a member that has a leader")}};
   return cause;
 }
 

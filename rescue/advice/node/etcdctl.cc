@@ -107,6 +107,14 @@ void FollowInstalledPrograms(const Node& node, const InstalledPrograms& installe
   }
 }
 
+std::string UnsetVariables(const Etcdctl& etcdctl) {
+  std::string words = "-u ETCDCTL_ENDPOINTS -u ETCDCTL_CACERT -u ETCDCTL_CERT -u ETCDCTL_KEY";
+  if (etcdctl.tls.contains("--insecure")) words += " -u ETCDCTL_INSECURE_SKIP_TLS_VERIFY";
+  if (!etcdctl.user.empty()) words += " -u ETCDCTL_USER";
+  // etcdctl 3.3 needs this variable, and 3.6 warns about it.
+  return words + " ${ETCDCTL_API:+ETCDCTL_API=3}";
+}
+
 }  // namespace
 
 Etcdctl EtcdctlOf(const Node& node, std::string_view address) {
@@ -118,18 +126,21 @@ Etcdctl EtcdctlOf(const Node& node, std::string_view address) {
 
 Etcdctl ResolveEtcdctl(const Node& node, std::string_view client_url) {
   Etcdctl etcdctl = EtcdctlOf(node, Url::Of(client_url).host);
-  const bool is_unknown = etcdctl.program.empty();
-  if (!is_unknown && !etcdctl.uses_member_url) return etcdctl;
-  if (is_unknown) {
-    etcdctl.program = "etcdctl";
-    // An operator whose etcd listens on another loopback port has set ETCDCTL_ENDPOINTS.
-    etcdctl.has_endpoint_variable =
-        etcdctl.user.empty() && client_url.starts_with("http://127.0.0.1:") && !IsUsual(client_url);
+  if (etcdctl.program.empty() || etcdctl.uses_member_url) {
+    if (etcdctl.program.empty()) etcdctl.program = "etcdctl";
+    if (client_url.empty() && node.clients && !node.clients->listen_urls.empty()) {
+      client_url = node.clients->listen_urls.front();
+    }
+    // Only the operator's variables can lead to this etcd.
+    if (client_url.empty() && etcdctl.tls.empty()) return etcdctl;
+    etcdctl.uses_member_url = false;
+    etcdctl.endpoint = IsUsual(client_url) ? "" : client_url;
+    if (client_url.starts_with("https") && etcdctl.tls.empty()) {
+      etcdctl.tls = "--cacert=CA_FILE --cert=CERT_FILE --key=KEY_FILE";
+    }
   }
-  etcdctl.uses_member_url = false;
-  etcdctl.endpoint = etcdctl.has_endpoint_variable || IsUsual(client_url) ? "" : client_url;
-  if (client_url.starts_with("https") && etcdctl.tls.empty()) {
-    etcdctl.tls = "--cacert=CA_FILE --cert=CERT_FILE --key=KEY_FILE";
+  if (etcdctl.exec.empty() && !node.kind->procedures.etcdctl.ignores_variables) {
+    etcdctl.environment = UnsetVariables(etcdctl);
   }
   return etcdctl;
 }
@@ -140,6 +151,7 @@ std::string Format(const Etcdctl& etcdctl, bool reads_input) {
     // etcdctl asks for the user's password, for which it needs a terminal in a container too.
     command += reads_input ? " -i " : etcdctl.user.empty() ? " " : " -it ";
   }
+  if (!etcdctl.environment.empty()) command += fmt::format("env {} ", etcdctl.environment);
   command += etcdctl.program;
   if (!etcdctl.endpoint.empty()) command += " --endpoints=" + ShellWord(etcdctl.endpoint);
   if (!etcdctl.tls.empty()) command += " " + etcdctl.tls;

@@ -13,7 +13,10 @@ struct Etcdctl {
   std::string tls = {};       // options
   std::string user = {};
   bool uses_member_url = false;        // the endpoint is the member's own client URL
-  bool has_endpoint_variable = false;  // ETCDCTL_ENDPOINTS may be set, which forbids --endpoints
+  bool has_endpoint_variable = false;  // it sets ETCDCTL_ENDPOINTS, which forbids --endpoints
+  // The arguments of `env`, if `program` would see the operator's variables. etcdctl exits if a
+  // setting has both a flag and a variable, and a variable may also lead to another cluster.
+  std::string environment = {};
   // Set if the node lacks a program for this: how to get it.
   std::string_view install = {};
 };

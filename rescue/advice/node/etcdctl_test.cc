@@ -14,10 +14,16 @@ Manifest Started(const std::vector<std::string>& arguments) {
   return ManifestOf(command, {});
 }
 
+// One test is about the variables, and the others leave them out.
+std::string WithoutVariables(Etcdctl etcdctl) {
+  etcdctl.environment.clear();
+  return Format(etcdctl);
+}
+
 std::string Typed(std::string_view kind, const Manifest& etcd, std::string_view url = {}) {
   Node host = testing::UsualNode(kind);
   TakeSettings(host, etcd);
-  return Format(ResolveEtcdctl(host, url));
+  return WithoutVariables(ResolveEtcdctl(host, url));
 }
 
 }  // namespace
@@ -55,7 +61,8 @@ TEST_CASE("Certificates are where the etcdctl sees them that is called") {
   TakeSettings(twice, etcd);
   TakeSettings(twice, etcd);
   CHECK(Format(ResolveEtcdctl(twice, "")) == Typed("kubeadm", etcd));
-  CHECK(Typed("bare", {}, "http://127.0.0.1:28001") == "etcdctl");
+  CHECK(Typed("bare", {}, "http://127.0.0.1:28001") ==
+        "etcdctl --endpoints=http://127.0.0.1:28001");
   CHECK(Typed("bare", {}, "http://10.9.0.12:2379") == "etcdctl --endpoints=http://10.9.0.12:2379");
   // Of a unit whose etcd nobody has described, its own data say that it wants some.
   CHECK(Typed("bare", {}, "https://10.9.0.12:2379") ==
@@ -67,8 +74,21 @@ TEST_CASE("What a distribution has for it is not told twice") {
   const Manifest etcd = Started({"--listen-client-urls=https://10.9.0.12:2379"});
   for (const std::string_view kind : {"kubespray", "etcdadm", "openshift", "k3s", "talos"}) {
     INFO(kind);
-    CHECK(Typed(kind, etcd) == Format(ResolveEtcdctl(testing::UsualNode(kind), "")));
+    CHECK(Typed(kind, etcd) == WithoutVariables(ResolveEtcdctl(testing::UsualNode(kind), "")));
   }
+}
+
+TEST_CASE("EtcdctlOnTheHostIgnoresTheOperatorsVariables") {
+  Node host = testing::UsualNode("debian");
+  CHECK(Format(ResolveEtcdctl(host, "http://localhost:2379")) ==
+        "env -u ETCDCTL_ENDPOINTS -u ETCDCTL_CACERT -u ETCDCTL_CERT -u ETCDCTL_KEY "
+        "${ETCDCTL_API:+ETCDCTL_API=3} etcdctl");
+  // Without an address, they are all that can lead to this etcd.
+  CHECK(Format(ResolveEtcdctl(host, "")) == "etcdctl");
+  host.login = "root";
+  CHECK(Format(ResolveEtcdctl(host, "http://localhost:2379")).contains(" -u ETCDCTL_USER "));
+  CHECK(Format(ResolveEtcdctl(testing::UsualNode("kubespray"), "")).starts_with("env -u "));
+  CHECK(Format(ResolveEtcdctl(testing::UsualNode("talos"), "")).starts_with("talosctl "));
 }
 
 TEST_CASE("EtcdctlInAContainerReceivesStandardInput") {
@@ -87,7 +107,7 @@ TEST_CASE("A node's own files say how its etcdctl is called") {
              "[Service]\nExecStart=/opt/etcd --data-dir=/var/lib/etcd --cert-file=/p/s.crt "
              "--key-file=/p/s.key --trusted-ca-file=/p/ca.crt "
              "--listen-client-urls=https://10.9.0.12:2379\n");
-  CHECK(Format(ResolveEtcdctl(volume.Find().host, "https://10.9.0.12:2379")) ==
+  CHECK(WithoutVariables(ResolveEtcdctl(volume.Find().host, "https://10.9.0.12:2379")) ==
         "etcdctl --endpoints=https://10.9.0.12:2379 --cacert=/p/ca.crt --cert=/p/s.crt "
         "--key=/p/s.key");
 }

@@ -209,7 +209,9 @@ NodeKind K3sFamily() {
            "--cluster-reset-restore-path={usual_home}/server/db/restored.db --etcd-s3=false"),
        .renew = {At("on each server", Command("systemctl restart {unit}"))},
        // A server that still runs would join by itself as soon as its node is deleted.
-       .others = {There("systemctl stop {unit}; mv {home}/server/db /root/db-$(date +%s)"),
+       // etcd's directory may be a mount point, so only its content is moved.
+       .others = {There("systemctl stop {unit}; d=/root/etcd-$(date +%s); "
+                        "mkdir -m 700 $d && mv {home}/server/db/etcd/* $d"),
                   ConfirmReset(),
                   DeletesNode(Here("k3s kubectl delete node {node} --ignore-not-found")),
                   Here("cat {usual_home}/server/token"),
@@ -258,8 +260,8 @@ NodeKind Rke2Family() {
            "rke2 server{home_option}{unit_options} --cluster-reset "
            "--cluster-reset-restore-path={usual_home}/server/db/restored.db --etcd-s3=false"),
        .renew = {At("on each server", Command("systemctl restart {unit}"))},
-       .others = {There("systemctl stop {unit}; {stop_script}; mv "
-                        "{home}/server/db /root/db-$(date +%s)"),
+       .others = {There("systemctl stop {unit}; {stop_script}; d=/root/etcd-$(date +%s); "
+                        "mkdir -m 700 $d && mv {home}/server/db/etcd/* $d"),
                   ConfirmReset(),
                   DeletesNode(
                       Here("{usual_home}/bin/kubectl --kubeconfig /etc/rancher/rke2/rke2.yaml "
@@ -287,7 +289,9 @@ NodeKind K0sFamily(const char* show_service, const char* start) {
   const Steps reset = {
       There(Explained("note the controller's flags, because the reset deletes its service",
                       show_service)),
-      Destroying(Destroys::kDataDirectory, There("k0s stop; k0s reset{home_option}")),
+      // The reset would only unmount a disk that has etcd's directory.
+      Destroying(Destroys::kDataDirectory,
+                 There("k0s stop; rm -rf {home}/etcd/member; k0s reset{home_option}")),
       ConfirmReset()};
   const Steps join = {
       Here("k0s token create --role=controller"),
@@ -332,7 +336,7 @@ NodeKind K0sFamily(const char* show_service, const char* start) {
                                       "already been removed"))})},
        // The reset deletes all of k0s' directory, and so also the copies beside etcd's data.
        .set_aside = {There("k0s stop; d=/root/k0s-$(date +%s); mkdir -m 700 $d && "
-                           "cp -a {home}/etcd* $d")},
+                           "cp -aL {home}/etcd* $d")},
        .lookups = {{"address", "k0s etcd member-list"},
                    {"archive", "find / -xdev -name 'k0s_backup*.tar.gz'"}},
        .etcdctl =
@@ -347,7 +351,7 @@ NodeKind K0sFamily(const char* show_service, const char* start) {
 // etcd in a StatefulSet. Scaling starts number 0, whichever the survivor is.
 NodeKind SetFamily() {
   return {{.supervisor = Supervisor::kStatefulSet, .supervision = kRestartedPod, .places = kRoot},
-          {.stop = "kubectl -n {namespace} scale statefulset {statefulset} --replicas=0",
+          {.stop = kRunNoPod,
            .is_stopped = "kubectl -n {namespace} get pods lists no {statefulset}-N",
            .start_note = "run only the survivor's pod (ordinal {n})",
            .start = kRunOnlySurvivor,
@@ -360,9 +364,9 @@ NodeKind SetFamily() {
                       Explained("if the new member logs \"too many requests\"",
                                 "kubectl -n {namespace} exec {survivor} -- etcdctl alarm list")},
            .set_aside = {Explained(
-               "keep the old data, so that deleting a claim does not delete its volume",
+               "keep the old volumes when their claims are deleted",
                "kubectl -n {namespace} get pvc {template}-{lost_pods} -o jsonpath='{..volumeName}' "
-               "| xargs -r kubectl patch pv -p "
+               "| xargs kubectl patch pv -p "
                R"('{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}')")},
            .lookups = {{"name", "kubectl -n {namespace} get pvc"}}}};
 }

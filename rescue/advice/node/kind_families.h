@@ -17,12 +17,23 @@ inline constexpr const char* kBringEtcdctl = "install it from the etcd release o
 inline constexpr std::string_view kRecoverPlaybook =
     "do not run Kubespray's playbook recover-control-plane.yml: it deletes this data directory";
 
+// With whenScaled: Delete, Kubernetes deletes the volume of each pod that is scaled away. So the
+// patch that scales also changes that policy.
+inline constexpr const char* kRunNoPod =
+    "kubectl -n {namespace} patch statefulset {statefulset} --type=merge -p "
+    R"('{"spec":{"replicas":0,"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Retain"}}}')";
+inline constexpr const char* kRunOnlyFirstPod =
+    "kubectl -n {namespace} patch statefulset {statefulset} --type=merge -p "
+    R"('{"spec":{"replicas":1,"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Retain"}}}')";
 inline constexpr const char* kRunOnlySurvivor =
     "kubectl -n {namespace} patch statefulset {statefulset} --type=merge -p "
-    R"('{"spec":{"replicas":1,"ordinals":{"start":{n}}}}')";
-// The directory may be a mount point, and a new machine has none.
+    R"('{"spec":{"replicas":1,"ordinals":{"start":{n}},)"
+    R"("persistentVolumeClaimRetentionPolicy":{"whenScaled":"Retain"}}}')";
+// The directory may be a mount point or a link. A new machine has none, and another machine may have
+// its data in another place than this one.
 inline constexpr const char* kCopyDataToRoot =
-    "test ! -e {data_directory} || cp -a {data_directory} /root/etcd-$(date +%s)";
+    "(test ! -e {data_directory} || cp -aL {data_directory} /root/etcd-$(date +%s)) && "
+    "etcd-rescue diagnose {data_directory} --expect no-other-data";
 // systemd reports "failed" for a service that exits with an error while it is stopped.
 inline constexpr const char* kUnitIsStopped =
     "systemctl is-active {usual_unit} prints inactive or failed";

@@ -22,7 +22,8 @@ struct EtcdctlTemplate {
   Template tls = {};
   bool uses_member_url = false;
   bool has_endpoint_variable = false;
-  bool needs_crictl = false;  // `exec` takes it from PATH, like a static pod's restart
+  bool ignores_variables = false;  // the operator's ETCDCTL_*, although there is no `exec`
+  bool needs_crictl = false;       // `exec` takes it from PATH, like a static pod's restart
   Told told = Told::kOnHost;
 };
 

@@ -18,6 +18,9 @@ constexpr const char* kResumeKubermatic =
 constexpr const char* kResumeK3k =
     "kubectl -n {controller_namespace} scale deployment {controller} --replicas=1";
 
+// In a cloud, OpenShift's nodes have no public address.
+constexpr const char* kOnBastion = "on a host that can reach the node with SSH";
+
 // If the node can be reached, it deletes its own data.
 Step RemoveCanonicalNode() {
   return Destroying(Destroys::kDataDirectory, Here("k8s remove-node --force {name}"));
@@ -35,22 +38,20 @@ std::vector<NodeKind> MakeKinds() {
              .places = kStateDisk,
              .checks_disk = true},
             {.stopped_manifests = "/etc/kubernetes",  // /root is on the read-only root file system.
-             .unlock =
-                 {Sentence("it waits for its disk key"),
-                  Explained(
-                      "when the node's console shows \"Starting RecoveryServer\", run this on your "
-                      "workstation, in the directory with constellation-mastersecret.json, "
-                      "constellation-conf.yaml and constellation-state.yaml",
-                      "constellation recover")},
+             .unlock = {Explained("when the console shows \"Starting RecoveryServer\", run on your "
+                                  "workstation beside constellation-conf.yaml, "
+                                  "constellation-state.yaml and constellation-mastersecret.json",
+                                  "constellation recover")},
              .shell = "log in over emergency SSH (see constellation ssh --help)",
              .restart =
                  {At("in the cloud", Sentence("reboot the worker VMs, one at a time")),
                   Explained(
                       "run these commands only if this node was not rebooted, using emergency SSH",
                       "crictl stop $(crictl ps -q --name '^kube-'); systemctl restart kubelet")},
-             .others = {Heading("only after kubectl works again"),
-                        DeleteMachine("in the cloud",
-                                      Sentence("delete the VM and the state disk of {name}")),
+             // The snapshot of `set_aside` always comes first.
+             .others = {DeleteMachine(
+                            "in the cloud",
+                            Sentence("wait until kubectl works, and delete that disk and its VM")),
                         DeletesNode(Command("kubectl delete node {name}")),
                         At("in the cloud",
                            Sentence("add one control-plane VM; it joins automatically"))},
@@ -74,19 +75,22 @@ std::vector<NodeKind> MakeKinds() {
        {.stop = "talosctl reboot, then rescue the disk offline; or let etcd-rescue apply kill etcd",
         .is_stopped = "the node is down",
         .start_note = "nothing to do; Talos starts etcd automatically",
-        .others = {Destroying(Destroys::kMachine,
-                              Command("talosctl -n {address} reset --graceful=false --reboot "
-                                      "--system-labels-to-wipe EPHEMERAL")),
-                   Sentence(
-                       "if etcd has its own volume (Talos 1.14 and later), use ETCD instead of "
-                       "EPHEMERAL")},
+        .others = {Destroying(
+            Destroys::kMachine,
+            Explained("the reset deletes all of /var on that node, including the local volumes of "
+                      "workloads; if etcd has its own volume (Talos 1.14 and later), use ETCD "
+                      "instead of EPHEMERAL",
+                      "talosctl -n {address} reset --graceful=false --reboot "
+                      "--system-labels-to-wipe EPHEMERAL"))},
         .manager = {.name = "Talos",
                     .replace = {InLine("if talosctl etcd members still lists it",
                                        "talosctl -n {here} etcd remove-member {member_id}")},
                     .continues_with_others = true},
         .set_aside = {Command("talosctl -n {address} cp /var/lib/etcd etcd-{address}-$(date +%s)")},
         .lookups = {{"address", "talosctl get members"}},
-        .etcdctl = {.program = "talosctl -n {address} etcd", .told = Told::kByRow},
+        .etcdctl = {.program = "talosctl -n {address} etcd",
+                    .ignores_variables = true,
+                    .told = Told::kByRow},
         .compacts = false,
         .edited_in = "the machine configuration (talosctl edit machineconfig)",
         .launcher = "talosctl -n {address} debug IMAGE --args /etcd-rescue",
@@ -126,18 +130,19 @@ std::vector<NodeKind> MakeKinds() {
                        DeletesNode(Here(Sentence("without the Machine API: if it is lost, oc "
                                                  "delete node {name}, then reinstall the node"))))},
         .manager = {.name = "OpenShift's etcd operator",
-                    .replace = {Destroying(
-                                    Destroys::kMachine,
+                    .replace = {DeleteMachine(
+                                    kOnBastion,
                                     Command(
                                         "oc delete machine -n openshift-machine-api {machine}")),
                                 Sentence("without the Machine API: follow \"Replacing an unhealthy "
                                          "etcd member\" in OpenShift's documentation")}},
         // The pod's start script moves old data to /var/lib/etcd-backup, or below /var/lib/etcd.
-        .set_aside = {At("on your workstation",
+        .set_aside = {At(kOnBastion,
                          Command("(umask 077; ssh core@{name} sudo tar -cz /var/lib/etcd\\* > "
                                  "etcd-{name}-$(date +%s).tgz)"))},
         .undone_by = "if an old control plane node is still running, the etcd pod on this node "
-                     "queries it at startup and may move the rescued data aside",
+                     "queries it at startup and may move the rescued data aside. Power such nodes "
+                     "off, from a host that can reach them with SSH",
         .hold_back = "ssh core@{name} sudo systemctl poweroff",
         .lookups = {{"machine", "oc get machines -n openshift-machine-api -o wide"},
                     {"name", "oc get nodes -o wide"}},
@@ -161,7 +166,8 @@ std::vector<NodeKind> MakeKinds() {
         .is_stopped = "docker ps does not list etcd",
         .start = "docker start etcd",
         // RKE cleans up a node that is taken out, so its data is moved first.
-        .others = {There("docker stop etcd; mv {data_directory} /root/etcd-$(date +%s)"),
+        .others = {There("docker stop etcd; d=/root/etcd-$(date +%s); "
+                         "mkdir -m 700 $d && mv {data_directory}/* $d"),
                    ConfirmReset(), Sentence("take {name} out of cluster.yml, then run rke up"),
                    Sentence("add the node to cluster.yml again, then run rke up")},
         .manager = {.name = "RKE", .continues_with_others = true},
@@ -183,11 +189,10 @@ std::vector<NodeKind> MakeKinds() {
           {{.name = "etcdadm", .signs = {"/etc/etcd/etcd.env"}, .manifest = "/etc/etcd/etcd.env"},
            {.others =
                 {There("mkdir -p /etc/etcd/pki; scp root@{here}:/etc/etcd/pki/ca.* /etc/etcd/pki/"),
-                 Here("v=$(/opt/bin/etcd --version | sed -n 's/^etcd Version: //p')"),
-                 Here("echo \"etcdadm download --version $v && etcdadm join https://{here}:2379 "
-                      "--version $v\""),
+                 Here(InLine("find VERSION", "/opt/bin/etcd --version")),
                  Destroying(Destroys::kDataDirectory,
-                            There(Sentence("run the join command that echo has printed")))},
+                            There("etcdadm download --version VERSION && "
+                                  "etcdadm join https://{here}:2379 --version VERSION"))},
             .set_aside = {There(kCopyDataToRoot)},
             .undone_by = "do not run etcdadm init or etcdadm reset on this node: both delete this "
                          "data directory",
@@ -285,6 +290,7 @@ std::vector<NodeKind> MakeKinds() {
                         .tls =
                             "--cacert=/var/lib/etcd/pki/ca.crt --cert=/var/lib/etcd/pki/server.crt "
                             "--key=/var/lib/etcd/pki/server.key",
+                        .ignores_variables = true,
                         .told = Told::kByRow}}}),
       With(K3sFamily(),
            With(RancherFamily(), {{.name = "rancher-k3s",
@@ -300,7 +306,8 @@ std::vector<NodeKind> MakeKinds() {
             .is_stopped = "rc-service {usual_unit} status prints stopped",
             .start = "rc-service {usual_unit} start",
             .renew = {At("on each server", Command("rc-service {unit} restart"))},
-            .others = {There("rc-service {unit} stop; mv {home}/server/db /root/db-$(date +%s)"),
+            .others = {There("rc-service {unit} stop; d=/root/etcd-$(date +%s); "
+                             "mkdir -m 700 $d && mv {home}/server/db/etcd/* $d"),
                        ConfirmReset(),
                        DeletesNode(Here("k3s kubectl delete node {node} --ignore-not-found")),
                        Here("cat {usual_home}/server/token"),
@@ -455,7 +462,7 @@ std::vector<NodeKind> MakeKinds() {
                  "pod 0 must start first. If the survivor is another pod, rename the data "
                  "directory on the volume of pod 0, copy this one in its place, and run "
                  "`etcd-rescue apply DIR --peer-url=URL` there, with the peer URL of pod 0",
-             .start = "kubectl -n {namespace} scale statefulset {statefulset} --replicas=1",
+             .start = kRunOnlyFirstPod,
              // With the state `new`, the script waits for all pods and founds a second cluster.
              .others = {Explained("only with chart 10 or older (Helm: initialClusterState), make "
                                   "pods with empty volumes join",

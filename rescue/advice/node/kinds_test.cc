@@ -69,12 +69,16 @@ TEST_CASE("StepsAreThoseOfTheDistributionsSources") {
       {"canonical-kubernetes", &KindProcedures::others, "--classic --channel=TRACKING"},
       {"statefulset", &KindProcedures::others, "HyperShift: steps 2 to 9"},
       // etcd's container outlives the service.
-      {"rke2", &KindProcedures::others, "there: systemctl stop rke2-server; rke2-killall.sh; mv "},
+      {"rke2", &KindProcedures::others, "there: systemctl stop rke2-server; rke2-killall.sh; d="},
+      // etcd's directory may be a mount point.
+      {"k3s", &KindProcedures::others, "mv /var/lib/rancher/k3s/server/db/etcd/* $d"},
+      {"talos", &KindProcedures::others, "deletes all of /var"},
       {"talos", &KindProcedures::others, "use ETCD instead of EPHEMERAL"},
       // `k0s start` refuses a failed unit, and the reset deletes the unit with its flags.
       {"k0s", &KindProcedures::others, "--enable-worker)\nthere: systemctl start k0scontroller"},
       {"k0s", &KindProcedures::others,
-       "there: systemctl cat k0scontroller\nthere: k0s stop; k0s reset"},
+       "there: systemctl cat k0scontroller\nthere: k0s stop; rm -rf /var/lib/k0s/etcd/member; k0s "
+       "reset"},
       {"k0s-openrc", &KindProcedures::others, "there: cat /etc/init.d/k0scontroller\n"},
       {"k0s", &KindProcedures::first_start, "tar -xzf ARCHIVE -C /var/lib/k0s pki"},
       // After a wrong token, only the reset is repeated.

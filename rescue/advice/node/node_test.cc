@@ -11,17 +11,19 @@ constexpr std::string_view kPodVolume =
 
 TEST_CASE("AStatefulSetIsReadFromThePeerUrls") {
   Node node = NodeOfKind(KindOf("gardener"));
-  CHECK(StopCommand(node).InProse() ==
-        "kubectl -n NAMESPACE scale statefulset STATEFULSET --replicas=0 (find NAMESPACE and "
-        "STATEFULSET: kubectl get statefulsets -A)");
+  CHECK(
+      StopCommand(node).InProse() ==
+      "kubectl -n NAMESPACE patch statefulset STATEFULSET --type=merge -p "
+      R"('{"spec":{"replicas":0,"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Retain"}}}')"
+      " (find NAMESPACE and STATEFULSET: kubectl get statefulsets -A)");
   SECTION("members that disagree show nothing") {
     TakePeerUrls(node, {"https://a-0.a-peer.one.svc:2380", "https://b-0.b-peer.two.svc:2380"});
     CHECK(node == NodeOfKind(KindOf("gardener")));
   }
   SECTION("members that agree") {
     TakePeerUrls(node, {"https://etcd-events-1.etcd-events-peer.shoot--a.svc:2380"});
-    CHECK(StopCommand(node).InProse() ==
-          "kubectl -n shoot--a scale statefulset etcd-events --replicas=0");
+    CHECK(
+        StopCommand(node).shell.starts_with("kubectl -n shoot--a patch statefulset etcd-events "));
   }
 }
 
@@ -39,7 +41,8 @@ TEST_CASE("ThePodOfAVolumeCountsMoreThanThePeerUrlsInIt") {
   worker.Add("var/log/pods/shoot--b_etcd-events-2_u-1/etcd/0.log");
   CHECK(HowToStart(read(), "etcd-main-0").command.shell ==
         "kubectl -n shoot--b patch statefulset etcd-events --type=merge -p "
-        R"('{"spec":{"replicas":1,"ordinals":{"start":2}}}')");
+        R"('{"spec":{"replicas":1,"ordinals":{"start":2},)"
+        R"("persistentVolumeClaimRetentionPolicy":{"whenScaled":"Retain"}}}')");
 }
 
 TEST_CASE("ALocalPathVolumeShowsItsClaim") {

@@ -83,7 +83,7 @@ TEST_CASE("APodsHostNameTellsItsStatefulSet") {
   REQUIRE(address);
   Node chart = NodeOfKind(KindOf("bitnami"));
   TakePeerUrls(chart, {"http://kv-etcd-1.kv-etcd-headless.shop.svc.cluster.local:2380"});
-  CHECK(StopCommand(chart).shell == "kubectl -n shop scale statefulset kv-etcd --replicas=0");
+  CHECK(StopCommand(chart).shell.starts_with("kubectl -n shop patch statefulset kv-etcd "));
   CHECK(TextOf(StepsFor(chart, chart.kind->procedures.others))
             .contains("set env statefulset/kv-etcd ETCD_INITIAL_CLUSTER_STATE=existing"));
   CHECK(ParseSetAddress("etcd-0.example.com").value().name_space.empty());

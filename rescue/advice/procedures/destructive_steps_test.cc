@@ -39,7 +39,7 @@ bool SoundsDestructive(std::string text) {
                                           "--cluster-reset",
                                           "the reset does not read",
                                           "the reset deletes its service",
-                                          "does not delete its volume",
+                                          "when their claims are deleted",
                                           "pods with empty volumes join",
                                           "which is deleted with the container",
                                           "delete keys",
@@ -66,9 +66,9 @@ bool SetsAsideFor(const Step& step, const Step& earlier) {
   const std::string words = WordsOfStep(earlier);
   switch (step.destroys) {
     case Destroys::kDataDirectory:
-      return words.contains("cp -a") && words.contains("/root/");
+      return words.contains("cp -aL") && words.contains("/root/");
     case Destroys::kVolume:
-      return words.contains("Retain");
+      return words.contains(R"(ReclaimPolicy":"Retain")");
     case Destroys::kMachine:
       return HasAny(words, {"snapshot", "ssh core@"}) ||
              (words.contains("talosctl") && words.contains(" cp "));
@@ -94,10 +94,16 @@ std::string FindUnguarded(const Steps& steps, bool is_compared = false) {
       is_guarded = words.contains("mkdir ") && !words.contains("mkdir -p");
     } else {
       is_guarded = (is_compared && words.contains("for good")) ||
-                   std::any_of(steps.begin(), step,
+                   std::any_of(steps.begin(), step + 1,
                                [&](const Step& earlier) { return SetsAsideFor(*step, earlier); });
     }
     if (!is_guarded) return words;
+    // A copy in the same place must be part of the same command.
+    const Step* const before = step == steps.begin() ? nullptr : &*(step - 1);
+    if (before != nullptr && before->place == step->place && !step->command.empty() &&
+        before->destroys == Destroys::kNothing && SetsAsideFor(*step, *before)) {
+      return words;
+    }
   }
   return {};
 }
@@ -292,7 +298,7 @@ TEST_CASE("OnlyProofLetsAResetGoWithoutACopy") {
   const auto copies_first = [&] {
     const std::string steps = TextOf(causes::Diagnose(seen).first().steps);
     REQUIRE(steps.contains("k0s reset"));
-    return steps.contains("cp -a /var/lib/k0s/etcd*");
+    return steps.contains("cp -aL /var/lib/k0s/etcd* $d && (k0s stop; ");
   };
   seen.data.is_removed = true;
   CHECK(copies_first());

@@ -7,74 +7,48 @@
 namespace rescue::procedures {
 namespace {
 
-// etcdctl's default of 5 seconds is too short for a full database.
-constexpr std::string_view kLongTimeout = " --command-timeout=10m";
-
 constexpr std::string_view kDefaultEndpoint = "127.0.0.1:2379";
 
 Step TypedHere(std::string command) {
   return {.command = std::move(command), .place = StepPlace::Here()};
 }
 
-// Returns etcdctl's call in a form that bypasses the shell function of the same name.
-std::string WithoutFunction(const node::Node& host, const std::string& call) {
-  const std::string program = node::EtcdctlOf(host).program;
-  const bool is_shadowed = program.empty() || program == "etcdctl";
-  return is_shadowed ? "command " + call : call;
-}
-
-// A member rejects a token that another member has issued until it has applied that login itself
-// (etcd issue 18437). With a user, each member is therefore the only endpoint of its command.
-Steps DefragOneByOne(const node::Node& host, node::Etcdctl etcdctl,
-                     const std::vector<std::string>& other_urls) {
-  Steps steps = {TypedHere(fmt::format("etcdctl defrag{}", kLongTimeout))};
-  for (const std::string& url : other_urls) {
-    etcdctl.endpoint = url;
-    const std::string call = node::Format(etcdctl);
-    steps.push_back(
-        TypedHere(fmt::format("{} defrag{}", WithoutFunction(host, call), kLongTimeout)));
-  }
-  return steps;
+// etcdctl's default of 5 seconds is too short for a full database.
+Step WithLongTimeout(node::Etcdctl etcdctl, std::string_view verb) {
+  if (!etcdctl.environment.empty()) etcdctl.environment.insert(0, "-u ETCDCTL_COMMAND_TIMEOUT ");
+  return TypedHere(fmt::format("{} {} --command-timeout=10m", node::Format(etcdctl), verb));
 }
 
 // `defrag --cluster` would fail on a member that is down, so this names the endpoints. A member that
 // cannot be named is defragmented on its own node.
-Steps DefragSteps(const node::Node& host, const raftlog::Member& self,
+Steps DefragSteps(node::Etcdctl etcdctl, const raftlog::Member& self,
                   const std::vector<raftlog::Member>& others) {
-  const std::string own_url = self.client_urls.empty() ? "" : self.client_urls.front();
-  const node::Etcdctl etcdctl = node::ResolveEtcdctl(host, own_url);
-  // A wrapper or a container that sets the variable itself accepts no other endpoint.
-  const bool accepts_endpoints = !node::EtcdctlOf(host).has_endpoint_variable;
   std::set<std::string> seen(self.client_urls.begin(), self.client_urls.end());
   std::vector<std::string> urls;
   Steps elsewhere;
   for (const raftlog::Member& other : others) {
     const std::string url = causes::ClientUrlOf(other);
-    if (accepts_endpoints && !url.empty() && seen.insert(url).second) {
+    // A wrapper or a container that sets the variable itself accepts no other endpoint.
+    if (!etcdctl.has_endpoint_variable && !url.empty() && seen.insert(url).second) {
       urls.push_back(url);
     } else {
       elsewhere.push_back(
           {.sentence = "run the same defrag", .place = StepPlace::On(NameOf(other))});
     }
   }
-  if (!etcdctl.user.empty()) {
-    Steps steps = DefragOneByOne(host, etcdctl, urls);
-    Append(steps, std::move(elsewhere));
-    return steps;
+  // A member rejects a token that another member has issued until it has applied that login itself
+  // (etcd issue 18437). With a user, each member is therefore the only endpoint of its command.
+  if (etcdctl.user.empty() && !urls.empty()) {
+    etcdctl.endpoint =
+        fmt::format("{},{}", etcdctl.endpoint.empty() ? kDefaultEndpoint : etcdctl.endpoint,
+                    fmt::join(urls, ","));
+    urls.clear();
   }
-  std::string command = "etcdctl defrag";
-  if (!urls.empty()) {
-    // A second --endpoints adds to the first one, but a single one replaces the default.
-    if (etcdctl.endpoint.empty()) {
-      urls.insert(urls.begin(),
-                  etcdctl.has_endpoint_variable ? own_url : std::string(kDefaultEndpoint));
-    }
-    const std::string list = ShellWord(fmt::format("{}", fmt::join(urls, ",")));
-    command = etcdctl.has_endpoint_variable ? fmt::format("ETCDCTL_ENDPOINTS={} {}", list, command)
-                                            : fmt::format("{} --endpoints={}", command, list);
+  Steps steps = {WithLongTimeout(etcdctl, "defrag")};
+  for (const std::string& url : urls) {
+    etcdctl.endpoint = url;
+    steps.push_back(WithLongTimeout(etcdctl, "defrag"));
   }
-  command += kLongTimeout;
-  Steps steps = {TypedHere(std::move(command))};
   Append(steps, std::move(elsewhere));
   return steps;
 }
@@ -115,17 +89,13 @@ Steps CompactionStep(const node::Node& host, const raftlog::Member& self,
     return steps;
   }
   Append(steps, GetEtcdctlStep(host, self));
-  // A shell function keeps the following commands short.
-  if (const std::string call = EtcdctlOn(host, self); call != "etcdctl") {
-    steps.push_back(
-        TypedHere(fmt::format("etcdctl() {{ {} \"$@\"; }}", WithoutFunction(host, call))));
-  }
+  const node::Etcdctl etcdctl =
+      node::ResolveEtcdctl(host, self.client_urls.empty() ? "" : self.client_urls.front());
   if (revision != 0) {
-    steps.push_back(
-        TypedHere(fmt::format("etcdctl compact --physical {}{}", revision, kLongTimeout)));
+    steps.push_back(WithLongTimeout(etcdctl, fmt::format("compact --physical {}", revision)));
   }
-  Append(steps, DefragSteps(host, self, others));
-  steps.push_back(TypedHere("etcdctl alarm disarm"));
+  Append(steps, DefragSteps(etcdctl, self, others));
+  steps.push_back(TypedHere(node::Format(etcdctl) + " alarm disarm"));
   return steps;
 }
 

@@ -66,7 +66,7 @@ TEST_CASE("AMemberThatNeverStartedGetsNoInventedName") {
     CHECK(has_placeholder == alone.contains("replace NAME with"));
   }
   CHECK(TextOf(BringBack(MemberOnHost(1), {unnamed}, node::testing::UsualNode("constellation")))
-            .contains("delete the VM and the state disk of 10.0.0.9\n"));
+            .contains("take a snapshot of the state disk of 10.0.0.9, then "));
 }
 
 TEST_CASE("ARejoinCommandHasWhatTheOtherMachineMayNotKnow") {

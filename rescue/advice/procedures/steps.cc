@@ -170,13 +170,18 @@ Steps BringBack(const Member& survivor, std::vector<Member> others, const node::
                                              "survivor's pod or container deletes its data"});
   }
   std::vector<std::string> members;
+  std::vector<std::string> further;
   for (const Member& member : others) {
     members.push_back(NameOf(member));
     const std::string called = CalledIn(templates, member);
     if (members.size() == 1 || called.empty()) continue;
-    const bool has_url = node::UsesWord(templates, "url");
-    steps.push_back({.sentence = fmt::format("then do the same with {}{}", called,
-                                             has_url ? " and " + ShellWord(UrlsOf(member)) : "")});
+    further.push_back(node::UsesWord(templates, "url")
+                          ? fmt::format("{} and {}", called, ShellWord(UrlsOf(member)))
+                          : called);
+  }
+  if (!further.empty()) {
+    steps.push_back(
+        {.sentence = fmt::format("then do the same with {}", fmt::join(further, ", then with "))});
   }
   return WithAction(Action::kReplaceMember, std::move(steps), members);
 }

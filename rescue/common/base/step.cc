@@ -60,9 +60,9 @@ std::vector<StepLine> Render(const Steps& steps) {
   return lines;
 }
 
-Prose ProseOf(const Steps& steps) {
+Prose JoinLines(const std::vector<StepLine>& lines) {
   Prose text;
-  for (const StepLine& line : Render(steps)) text += (text.empty() ? "" : "\n") + line.text;
+  for (const StepLine& line : lines) text += (text.empty() ? "" : "\n") + line.text;
   return text;
 }
 

@@ -95,9 +95,9 @@ struct StepLine {
 };
 // A sentence ends with a colon if a command, or a step at a stated place, follows it.
 std::vector<StepLine> Render(const Steps& steps);
-// The rendered lines, separated by line breaks.
-Prose ProseOf(const Steps& steps);
-inline std::string TextOf(const Steps& steps) { return ProseOf(steps); }
+// Returns the lines, separated by line breaks.
+Prose JoinLines(const std::vector<StepLine>& lines);
+inline std::string TextOf(const Steps& steps) { return JoinLines(Render(steps)); }
 
 // An array of {"place", "command", "sentence", "action"}, with "destroys" where that applies.
 nlohmann::json ToJson(const Steps& steps);

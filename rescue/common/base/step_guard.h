@@ -21,7 +21,11 @@ bool NeedsGuard(const Step& step);
 // Returns `steps` with the protection of `data` before the first one that needs it.
 Steps GuardData(Steps steps, const DataAtRisk& data);
 
-// The same for a step that changes how etcd is started. If etcd has data in its container's own
+// Returns `copy` and then `steps`. If the last of the former and the first of the latter run in one
+// place, they become one step, which does not go on if the copy fails.
+Steps AfterCopy(Steps copy, Steps steps);
+
+// GuardData for a step that changes how etcd is started. If etcd has data in its container's own
 // layer, `leave_layer` has the steps that take it out. Otherwise the step destroys nothing.
 Steps GuardNewContainer(Step change, Steps leave_layer);
 

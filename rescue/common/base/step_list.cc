@@ -1,8 +1,23 @@
 #include "rescue/common/base/step_list.h"
 
-#include "rescue/common/base/wrap.h"
-
 namespace rescue {
+namespace {
+
+bool HasCommand(const Step& step) { return !step.command.empty(); }
+
+bool RunsOnlyHere(const Steps& steps) {
+  const auto is_here = [](const Step& step) {
+    return step.place == StepPlace() || step.place == StepPlace::Here();
+  };
+  const auto removes = [](const Step& step) {
+    return step.action == Action::kRemoveMember || step.action == Action::kReplaceMember ||
+           (step.destroys != Destroys::kNothing && step.destroys != Destroys::kNewDirectory);
+  };
+  return std::ranges::all_of(steps, is_here) &&
+         (std::ranges::count_if(steps, HasCommand) < 2 || std::ranges::none_of(steps, removes));
+}
+
+}  // namespace
 
 Step Heading(std::string sentence) {
   return {.sentence = std::move(sentence), .is_one_line = true};
@@ -66,23 +81,41 @@ Prose InOneLine(const Steps& steps) {
   return text;
 }
 
-Prose AsScript(const Steps& steps) {
-  const auto has_command = [](const Step& step) { return !step.command.empty(); };
-  if (std::ranges::none_of(steps, has_command)) return ProseOf(steps);
-  constexpr std::size_t kCommentWidth = 68;  // beside the labels of an answer
-  std::vector<std::string> lines;
-  for (std::size_t i = IsHeading(steps, 0) ? 1 : 0; i < steps.size(); ++i) {
-    Step step = steps[i];
-    if (step.place == StepPlace::Here()) step.place = {};
-    for (const StepLine& line : Render({step})) {
-      if (line.has_command && line.text == step.command.text()) {
-        lines.push_back(line.text);
-        continue;
-      }
-      for (const std::string& row : Wrapped(line.text, kCommentWidth)) lines.push_back("# " + row);
+Steps WithoutHere(Steps steps) {
+  return RunsOnlyHere(steps) ? WithPlaces(std::move(steps), {}, {}) : steps;
+}
+
+bool IsScript(const Steps& steps) {
+  return RunsOnlyHere(steps) && std::ranges::any_of(steps, HasCommand);
+}
+
+std::vector<StepLine> RenderScript(const Steps& steps) {
+  // A longer sentence may have a condition, which has to be read before the command.
+  constexpr std::size_t kLongestLabel = 20;
+  std::vector<StepLine> lines;
+  bool is_guarded = false;
+  for (std::size_t i = 0; i < steps.size(); ++i) {
+    const Step& step = steps[i];
+    const std::string command = step.command.text();
+    is_guarded = is_guarded && step.sentence.empty() && step.action == Action::kOther;
+    if (is_guarded) {
+      lines.back().text += AsCommand(" && " + command);
+    } else if (command.empty()) {
+      lines.push_back({"# " + step.sentence.text() + (IsHeading(steps, i) ? ":" : "")});
+    } else if (step.is_one_line && !step.sentence.empty() &&
+               step.sentence.text().size() <= kLongestLabel) {
+      lines.push_back({AsCommand(fmt::format("{}  # {}", command, step.sentence)), true});
+    } else {
+      if (!step.sentence.empty()) lines.push_back({"# " + step.sentence.text() + ":"});
+      lines.push_back({AsCommand(command), true});
+      is_guarded = step.action == Action::kConfirm;
     }
   }
-  return AsCommand(fmt::format("{}", fmt::join(lines, "\n")));
+  return lines;
+}
+
+Prose AsScript(const Steps& steps) {
+  return JoinLines(IsScript(steps) ? RenderScript(steps) : Render(WithoutHere(steps)));
 }
 
 std::unexpected<Error> WithSteps(std::unexpected<Error> failure, Steps steps) {

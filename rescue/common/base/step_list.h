@@ -19,16 +19,24 @@ Steps WithAction(Action action, Steps steps, const std::vector<std::string>& mem
 Steps WithPlaces(Steps steps, const StepPlace& here, const StepPlace& there);
 
 // What `diagnose --expect` can confirm.
-enum class Expectation { kStopped, kNoData };
-inline constexpr std::string_view kExpectationWords[] = {"stopped", "no-data"};
+enum class Expectation { kStopped, kNoData, kNoOtherData };
+inline constexpr std::string_view kExpectationWords[] = {"stopped", "no-data", "no-other-data"};
 // Returns the step that confirms it, for the data that `target` and `options` name.
 Step ConfirmStep(Expectation expectation, std::string target = {},
                  std::vector<CommandOption> options = {});
 
 // Renders the steps for a hint, which has no line breaks.
 Prose InOneLine(const Steps& steps);
-// Renders steps for this machine as a shell script, without the heading, and with other sentences
-// as comments. Steps without any command are rendered as usual.
+
+// Returns the steps without the place "here", if none of them is for another machine. A procedure
+// that removes a member or data keeps it, because there are decisions between its commands.
+Steps WithoutHere(Steps steps);
+// Returns whether they are such steps, and have a command.
+bool IsScript(const Steps& steps);
+// Renders them so that they can be pasted into a shell: sentences are comments, and a confirmation
+// is joined to the commands that it guards.
+std::vector<StepLine> RenderScript(const Steps& steps);
+// Returns that text, or the usual one if the steps are no script.
 Prose AsScript(const Steps& steps);
 
 // Each sets a field of the error that Fail() returned.

@@ -144,7 +144,7 @@ class LookAhead {
     Worry(Topic::kCerts,
           fmt::format("the earliest certificate expiry is on {}, in {}", end,
                       Plural(left / kDay, "# day", "# days")),
-          ProseOf(node::RenewStep(target_.places.host, faults)));
+          AsScript(node::RenewStep(target_.places.host, faults)));
   }
 
   void LookAtQuota() {

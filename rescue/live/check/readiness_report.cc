@@ -68,12 +68,15 @@ std::string_view Name(Topic topic) {
                          "quota", "room", "backup"});
 }
 
+bool IsOnlyNoted(const causes::Cause& cause) {
+  return cause.code == "learner" || (cause.code == "stale-learners" && cause.is_upgrade_risk());
+}
+
 Concern ToConcern(const causes::Cause& cause) {
   const auto* const row =
       std::ranges::find(kTopicOfCause, cause.code, &std::pair<std::string_view, Topic>::first);
   Concern concern{row == std::end(kTopicOfCause) ? Topic::kCluster : row->second, cause.summary,
-                  ProseOf(cause.steps), cause.code};
-  if (concern.topic == Topic::kQuota) concern.mend = AsScript(cause.steps);
+                  AsScript(cause.steps), cause.code};
   if (!cause.evidence.empty()) concern.text += " " + cause.evidence;
   return concern;
 }
@@ -105,7 +108,7 @@ std::vector<report::AnswerLine> Answer(const Readiness& readiness) {
     if (is_diagnosed && concern.topic == Topic::kCluster && !readiness.diagnosis.cluster.empty()) {
       lines.push_back({"", readiness.diagnosis.cluster});
     }
-    if (is_diagnosed) report::SaySteps("", cause->note, lines);
+    if (is_diagnosed) report::SayNote("", cause->note, lines);
     if (concern.mend.empty()) continue;
     auto steps = SplitLines(concern.mend);
     if (const std::size_t count = steps.size(); count > kMaxFixLines && !is_diagnosed) {
@@ -115,12 +118,12 @@ std::vector<report::AnswerLine> Answer(const Readiness& readiness) {
     }
     for (Prose& line : steps) lines.push_back(report::StepAnswer("", std::move(line)));
   }
-  for (const causes::Cause& cause : readiness.diagnosis.causes) {
-    if (cause.code == "learner") lines.push_back({"note", ToConcern(cause).text});
-    if ((cause.code == "healthy" || cause.code == "learner") && !cause.Does(Action::kNothing))
-      report::SaySteps("note", cause.steps, lines);
-  }
   for (const std::string& note : readiness.notes) lines.push_back({"note", note});
+  for (const causes::Cause& cause : readiness.diagnosis.causes) {
+    if (IsOnlyNoted(cause)) lines.push_back({"note", ToConcern(cause).text});
+    if ((cause.code == "healthy" || IsOnlyNoted(cause)) && !cause.Does(Action::kNothing))
+      report::SayNote("note", cause.steps, lines);
+  }
   if (!readiness.fine.empty()) {
     lines.push_back({"fine", fmt::format("{}", fmt::join(readiness.fine, ", "))});
   }

@@ -31,6 +31,9 @@ struct Concern {
   std::string_view cause = {};
 };
 
+// Returns whether a cause is shown as a note, because it must not raise an alert every day. Some
+// learners are meant to stay, and etcd before 3.5.20 leaves a stale record with every promotion.
+bool IsOnlyNoted(const causes::Cause& cause);
 // Returns a diagnosed cause as a concern.
 Concern ToConcern(const causes::Cause& cause);
 

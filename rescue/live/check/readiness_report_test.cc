@@ -48,6 +48,23 @@ TEST_CASE("ADiagnosedCauseIsTheHeadlineAndComesFirst") {
   CHECK(ToJson(ready)["concerns"][0]["cause"] == "member-down");
 }
 
+TEST_CASE("StaleLearnerRecordsAreANoteUntilTheUpgradeIsInstalled") {
+  causes::Cause stale = {.code = "stale-learners",
+                         .severity = causes::Severity::kUpgradeRisk,
+                         .summary = "An upgrade would fail.",
+                         .steps = {{"run etcd 3.5.26 first"}}};
+  CHECK(IsOnlyNoted(stale));
+  Readiness ready;
+  ready.member = "cp-1";
+  ready.diagnosis.causes = {stale};
+  CHECK(Said(ready) ==
+        "cp-1 could be recovered today.\n"
+        "note      An upgrade would fail.\n"
+        "note      run etcd 3.5.26 first");
+  stale.severity = causes::Severity::kWarning;
+  CHECK_FALSE(IsOnlyNoted(stale));
+}
+
 TEST_CASE("ABackupNamedByItsDayWasNotMadeAtMidnight") {
   constexpr std::int64_t kHour = 3600;
   constexpr std::int64_t kDay = 1'795'219'200;  // 2026-11-21

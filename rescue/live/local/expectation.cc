@@ -1,5 +1,6 @@
 #include "rescue/live/local/expectation.h"
 
+#include <filesystem>
 #include <thread>
 
 #include "rescue/advice/node/node_commands.h"
@@ -125,10 +126,46 @@ Result<Scope> Check(Expectation expectation, const std::string& directory,
   return scope;
 }
 
+// A copy of `directory` is a safeguard only if etcd uses no other one on this machine.
+Result<std::string> ConfirmNoOtherData(const std::string& directory,
+                                       std::chrono::seconds patience) {
+  if (directory.empty()) {
+    return Fail(ErrorKind::kUsage, "no-target", "--expect no-other-data needs a data directory");
+  }
+  ASSIGN_OR_RETURN(const Scope scope, ScopeOfMachine(Expectation::kNoOtherData, patience));
+  if (!scope.gap.empty()) {
+    return NotAsExpected("cannot confirm where etcd has its data: " + scope.gap, "correct that");
+  }
+  for (const std::string& other : scope.directories) {
+    std::error_code error;
+    if (std::filesystem::equivalent(other, directory, error) ||
+        !Exists(*MachineFiles(), JoinPath(other, "member").substr(1)).value_or(true)) {
+      continue;
+    }
+    return NotAsExpected(fmt::format("etcd on this machine has data in {}", Printable(other, 400)),
+                         fmt::format("put that path in place of {}", Printable(directory, 400)));
+  }
+  return fmt::format("Confirmed: etcd has no data outside {}.", Printable(directory, 400));
+}
+
+// A copy onto a full disk leaves the directories, with files that are missing or empty.
+bool HasContent(const std::string& directory) {
+  const auto data = RealFileSystem::OpenRoot(directory);
+  if (!data) return true;
+  for (const char* const part : {"member/snap", "member/wal", "snap", "wal"}) {
+    for (const DirectoryEntry& entry : node::EntriesOf(**data, part)) {
+      const auto file = (*data)->Stat(JoinPath(part, entry.name));
+      if (!file || file->size > 0) return true;
+    }
+  }
+  return false;
+}
+
 }  // namespace
 
 Result<std::string> ConfirmExpectation(Expectation expectation, const std::string& directory,
                                        std::chrono::seconds patience) {
+  if (expectation == Expectation::kNoOtherData) return ConfirmNoOtherData(directory, patience);
   const auto deadline = std::chrono::steady_clock::now() + patience;
   Result<Scope> scope;
   // Only a running etcd may change by itself.
@@ -146,6 +183,7 @@ Result<std::string> ConfirmExpectation(Expectation expectation, const std::strin
   }
   if (expectation == Expectation::kStopped) return "Confirmed: etcd is stopped.";
   std::string text = "Confirmed: etcd is stopped, and has no data.";
+  std::erase_if(scope->unused, std::not_fn(HasContent));
   if (scope->unused.empty()) return text;
   return fmt::format("{} Data that it does not use is in {}.", text,
                      Printable(fmt::to_string(fmt::join(scope->unused, ", ")), 400));

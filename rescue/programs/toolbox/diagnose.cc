@@ -57,7 +57,8 @@ struct DiagnoseCommand {
     const auto expect = [this](std::size_t word) { expectation = static_cast<Expectation>(word); };
     AddChoice(command, "--expect",
               {{std::begin(kExpectationWords), std::end(kExpectationWords)}, expect},
-              "only confirm that etcd is stopped, or also has no data; the exit code is 0 if so");
+              "only confirm that etcd is stopped, that it also has no data, or that it has none "
+              "outside the named directory; the exit code is 0 if so");
     AddAccessOptions(command, access);
     Group(command, "Cluster", /*for_experts=*/true);
     command.add_option("--name", name, "etcd's --name, if neither the data nor the node tells it")

@@ -42,7 +42,29 @@ TEST_CASE("TheWizardOrdersBackupsByContentAndProposesOneThatLosesLess") {
     CHECK(examined.has_latest_backup);
     REQUIRE(examined.proposal);
     CHECK(examined.proposal->outcome.plan->facts.loss.none());
-    if (variant == "older") CHECK(LossesInBackups(examined, {}).at(0).contains("76 ConfigMaps"));
+    if (variant == "older") {
+      CHECK(LossesInBackups(examined, {}).at(0).contains("76 ConfigMaps"));
+      // A loss is listed once, however many backups or disks have those objects.
+      Examined twice = examined;
+      for (etcd::WayOut& way : twice.ways) {
+        if (way.only_in_backups.empty()) continue;
+        way.only_in_backups["copy.db"] = way.only_in_backups.begin()->second;
+      }
+      CHECK(LossesInBackups(twice, {}).size() == 1);
+      CHECK(LossesInBackups(twice, {}).at(0).contains("copy.db"));
+      const Examined newer =
+          Examine({{root / "nodes/newer/etcd", "", ""}, {root / "nodes/older/etcd", "", ""}},
+                  request_for, silent)
+              .at(0);
+      // That disk has four objects more than the backup, which is another loss.
+      CHECK(LossesInBackups(examined, {}, {newer.data}).size() == 1);
+      for (etcd::WayOut& way : twice.ways) {
+        for (auto& [backup, part] : way.only_in_backups) {
+          part = etcd::FindParting(examined.data, newer.data).second;
+        }
+      }
+      CHECK(LossesInBackups(twice, {}, {newer.data}).empty());
+    }
     CHECK(LossesInBackups(examined, examined.proposal->change.source).empty());
     return examined.proposal->change.source.name();
   };

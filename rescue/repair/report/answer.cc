@@ -176,7 +176,7 @@ void AnswerPlan(Command command, const Outcome& outcome, const NextCommands& nex
     List(lines, "warning", plan.warnings);
     SayCause(outcome, lines);
     SayQuota(outcome, lines);
-    if (outcome.disk) SaySteps("WARNING", outcome.full_disk, lines);
+    if (outcome.disk) SayNote("WARNING", outcome.full_disk, lines);
     if (prepares || is_unsafe) SayBoot(outcome, lines);
     if (command != Command::kPlan || next.apply.empty() ||
         (!prepares && !OffersDeletion(outcome))) {

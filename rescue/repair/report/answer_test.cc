@@ -67,10 +67,11 @@ TEST_CASE("ADatabaseThatWasFullNeedsSpaceWhetherItsAlarmIsClearedOrNot") {
   CHECK(defrag < disarm);
   CHECK(disarm < steps.find("--quota-backend-bytes="));
   CHECK_THAT(Said(outcome), ContainsSubstring("WARNING   the database is full"));
-  // On a node whose etcdctl is in the pod, the same commands work after one more.
+  // On a node whose etcdctl is in the pod, each command is whole.
   outcome.host = node::testing::UsualNode("kubeadm");
-  CHECK_THAT(StepsText(outcome), ContainsSubstring("here:  etcdctl() { crictl exec ") &&
-                                     ContainsSubstring(" \"$@\"; }\nhere:  etcdctl compact "));
+  CHECK_THAT(StepsText(outcome), ContainsSubstring("here:  crictl exec ") &&
+                                     ContainsSubstring("server.key compact --physical 81 ") &&
+                                     !ContainsSubstring("etcdctl()"));
 }
 
 TEST_CASE("WhatNobodyStartsAgainIsStartedWithItsCommand") {

@@ -80,7 +80,7 @@ void SayQuota(const Outcome& outcome, Lines& lines) {
   if (const auto& compaction = outcome.plan->database.compaction) {
     lines.push_back({"database", DescribeCompaction(*compaction)});
     // After an apply, this is one of the numbered steps.
-    if (!outcome.applied) SaySteps("WARNING", QuotaStep(outcome), lines);
+    if (!outcome.applied) SayNote("WARNING", QuotaStep(outcome), lines);
   }
   if (!IsFull(outcome)) return;
   lines.push_back(
@@ -105,7 +105,7 @@ Lines CautionsOfPlan(const Outcome& outcome) {
     }
   }
   SayQuota(outcome, lines);
-  SaySteps("WARNING", outcome.full_disk, lines);
+  SayNote("WARNING", outcome.full_disk, lines);
   List(lines, "warning", warnings);
   List(lines, "note", notes);
   if (!members.caution.empty()) lines.push_back({"caution", members.caution});

@@ -37,7 +37,7 @@ std::vector<AnswerLine> Answer(const causes::ClusterPlan& plan, const etcd::Comp
   }
   List(lines, "choice", choices);
   List(lines, "lost", plan.lost, AnswerLine::Weight::kBad);
-  SaySteps("note", plan.note, lines);
+  SayNote("note", plan.note, lines);
   if (!plan.question.empty()) {
     lines.push_back({"question", plan.question});
     lines.push_back({"if no", "check the network, then compare the reports of all members"});

@@ -42,7 +42,7 @@ std::vector<AnswerLine> CauseLines(const causes::Diagnosis& diagnosis) {
 }
 
 void SayCure(const causes::Cause& cause, std::vector<AnswerLine>& lines) {
-  SaySteps("note", cause.note, lines);
+  SayNote("note", cause.note, lines);
   if (!cause.question.empty()) lines.push_back({"question", cause.question});
   SaySteps("if yes", cause.if_yes, lines);
   SaySteps("next", cause.steps, lines);

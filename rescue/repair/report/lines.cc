@@ -43,7 +43,13 @@ std::vector<std::string> Format(const TextLines& lines, const Medium& medium) {
       std::ranges::move(Wrapped(std::exchange(label, "    "), columns), std::back_inserter(rows));
     // The rows of an indented line keep its indentation.
     const std::size_t indent = text.text().starts_with("  ") ? 2 : 0;
-    const std::string hanging(label.size() + indent, ' ');
+    std::string hanging(label.size() + indent, ' ');
+    // Each row of a comment among commands is a comment.
+    if (text.text().starts_with("# ")) {
+      text = text.text().substr(2);
+      label += "# ";
+      hanging += "# ";
+    }
     const bool is_short = label.size() + text.text().size() <= columns;
     for (const std::string& row :
          is_short ? std::vector{text.text()} : Wrapped(text, columns - hanging.size())) {

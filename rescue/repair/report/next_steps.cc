@@ -42,10 +42,12 @@ Steps BringBackLost(const Outcome& outcome, const Member& survivor,
     advertised.client_urls = manifest->advertise_client_urls;
   // An emptied node joins as soon as etcd serves. Resetting it then would lose quorum again.
   const bool may_join_itself = !procedures::Rejoins(host) && host.kind->procedures.unlock.empty();
-  Steps steps = {
-      Heading(fmt::format("bring {} back{}{}", causes::NamesOf(lost, " and "),
-                          Plural(lost.size(), "", ", one at a time"),
-                          may_join_itself ? ", but skip a node that has joined by itself" : ""))};
+  // The wizard's screen has no room to repeat a long list, and the steps name each member.
+  const bool are_named = lost.size() > 2 && !host.kind->procedures.unlock.empty();
+  Steps steps = {Heading(fmt::format(
+      "bring {} back{}{}", are_named ? "the other members" : causes::NamesOf(lost, " and "),
+      Plural(lost.size(), "", ", one at a time"),
+      may_join_itself ? ", but skip a node that has joined by itself" : ""))};
   Append(steps, has_learners ? procedures::JoinSteps(host, advertised, lost, /*is_detailed=*/false)
                              : JoinWithoutLearners(host, survivor, lost));
   return steps;
@@ -156,7 +158,7 @@ void NoteUntriedSteps(const node::Node& host, std::vector<Steps>& items) {
 
 std::string SnapshotAdvice(const node::Node& host) {
   return fmt::format(
-      "take a new full snapshot{}, so that later backups do not depend on the old ones",
+      "take a new full snapshot{} as the base for later backups",
       host.kind->name == "gardener" ? " (request /snapshot/full from the sidecar)" : "");
 }
 

@@ -5,7 +5,15 @@
 namespace rescue::report {
 
 void SaySteps(std::string label, const Steps& steps, std::vector<AnswerLine>& lines) {
-  const std::vector<StepLine> rendered = Render(steps);
+  if (!IsScript(steps)) return SayNote(std::move(label), steps, lines);
+  for (const StepLine& line : RenderScript(steps)) {
+    lines.push_back(
+        {.label = std::exchange(label, ""), .text = line.text, .is_step = line.has_command});
+  }
+}
+
+void SayNote(std::string label, const Steps& steps, std::vector<AnswerLine>& lines) {
+  const std::vector<StepLine> rendered = Render(WithoutHere(steps));
   auto line = rendered.begin();
   const auto say = [&](bool is_step) {
     lines.push_back(
@@ -26,7 +34,12 @@ void SayNumberedSteps(const std::vector<Steps>& items, std::vector<AnswerLine>& 
   for (const Steps& item : items) {
     if (item.empty()) continue;
     const std::size_t first = lines.size();
-    SaySteps(++number == 1 ? "next" : "", item, lines);
+    // The first sentence is the item's title, and the commands below it can be pasted.
+    const bool has_title = IsHeading(item, 0) && IsScript(item);
+    const auto rest = has_title ? item.begin() + 1 : item.end();
+    SayNote(++number == 1 ? "next" : "", has_title ? Steps{Heading(item.front().sentence)} : item,
+            lines);
+    SaySteps("", {rest, item.end()}, lines);
     lines[first].text = Offer("{}. {}", number, lines[first].text);
   }
 }

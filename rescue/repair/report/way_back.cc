@@ -194,7 +194,7 @@ nlohmann::json ToJson(const WayBack& way) {
   const Steps step = NextStep(way);
   return {{"certificates", way.expired},   {"members", std::move(members)},
           {"missing", std::move(missing)}, {"runs", way.runs},
-          {"done", step.empty()},          {"step", TextOf(step)},
+          {"done", step.empty()},          {"step", AsScript(step).text()},
           {"steps", rescue::ToJson(step)}};
 }
 

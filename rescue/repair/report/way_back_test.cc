@@ -43,10 +43,10 @@ TEST_CASE("TheNumberOfAPodIsInTheCommandThatStartsIt") {
   const auto start = [](std::string_view kind, std::string_view member) {
     return TextOf(procedures::StartStep(node::testing::UsualNode(kind), false, member));
   };
-  CHECK(start("gardener", "etcd-12").ends_with(R"("ordinals":{"start":12}}}')"));
+  CHECK(start("gardener", "etcd-12").contains(R"("ordinals":{"start":12},)"));
   // Its name is not that of a pod of this StatefulSet.
-  CHECK(start("gardener", "other-12").ends_with(R"("ordinals":{"start":N}}}')"));
-  CHECK(start("gardener", "cp").ends_with(R"("ordinals":{"start":N}}}')"));
+  CHECK(start("gardener", "other-12").contains(R"("ordinals":{"start":N},)"));
+  CHECK(start("gardener", "cp").contains(R"("ordinals":{"start":N},)"));
   // The volumes to delete are those of the lost members, never the survivor's.
   CHECK_FALSE(start("kubermatic", "etcd-1").contains("data-etcd-1"));
 }
@@ -118,8 +118,9 @@ TEST_CASE("KubeadmsOwnCommandsBringAMemberBack") {
   const std::string step = TextOf(NextStep(Rescued("kubeadm")));
   CHECK(step.starts_with(
       "bring m2 back:\non m2: etcd-rescue rejoin\nfor a new or reinstalled machine:\n"
-      "there: test ! -e /var/lib/etcd || cp -a /var/lib/etcd /root/etcd-$(date +%s)\n"
-      "there: kubeadm reset -f\nthere: etcd-rescue diagnose --expect no-data\nhere:  kubectl "
+      "there: (test ! -e /var/lib/etcd || cp -aL /var/lib/etcd /root/etcd-$(date +%s)) && "
+      "etcd-rescue diagnose /var/lib/etcd --expect no-other-data && "
+      "kubeadm reset -f\nthere: etcd-rescue diagnose --expect no-data\nhere:  kubectl "
       "--kubeconfig=/etc/kubernetes/admin.conf delete node m2 --ignore-not-found\nhere:  k="));
   CHECK(!step.contains("etcdctl"));
   WayBack back = Rescued("kubeadm");  // seen from m1, where nobody knows who else there was
@@ -198,15 +199,18 @@ TEST_CASE("AFullDatabaseIsCompactedAndThenDefragmentedOnEveryMember") {
   other.client_urls = {"http://10.0.0.2:2379"};
   const node::Node host = procedures::WithUser(node::testing::UsualNode("bare"),
                                                {.are_in_force = true, .administrators = {"root"}});
-  CHECK(
-      TextOf(procedures::CompactionStep(host, self, {other}, 81)) ==
-      "free space in the database, so that etcd accepts writes again:\n"
-      "here:  etcdctl() { command etcdctl --endpoints=http://10.0.0.1:2379 --user root \"$@\"; }\n"
-      "here:  etcdctl compact --physical 81 --command-timeout=10m\n"
-      "here:  etcdctl defrag --command-timeout=10m\n"
-      "here:  command etcdctl --endpoints=http://10.0.0.2:2379 --user root defrag "
-      "--command-timeout=10m\n"
-      "here:  etcdctl alarm disarm");
+  const Steps steps = procedures::CompactionStep(host, self, {other}, 81);
+  const std::string_view ends[] = {
+      "10.0.0.1:2379 --user root compact --physical 81 --command-timeout=10m",
+      "10.0.0.1:2379 --user root defrag --command-timeout=10m",
+      "10.0.0.2:2379 --user root defrag --command-timeout=10m",
+      "10.0.0.1:2379 --user root alarm disarm"};
+  REQUIRE(steps.size() == 1 + std::size(ends));
+  for (std::size_t i = 0; i < std::size(ends); ++i) {
+    const std::string command = steps[i + 1].command.text();
+    CHECK(command.ends_with(fmt::format(" etcdctl --endpoints=http://{}", ends[i])));
+    CHECK(command.contains("-u ETCDCTL_COMMAND_TIMEOUT") == command.contains("--command-timeout"));
+  }
   other.client_urls = self.client_urls;
   CHECK(TextOf(procedures::CompactionStep(host, self, {other}, 81))
             .contains("\non m2: run the same defrag\n"));
@@ -221,10 +225,9 @@ TEST_CASE("DefragNamesItsEndpointsInTheWayThatEachEtcdctlAccepts") {
     return TextOf(procedures::CompactionStep(node::testing::UsualNode(kind), self, {other}, 0));
   };
   CHECK_THAT(defrag("k3s", "http://10.0.0.1:2379"),
-             ContainsSubstring("defrag --endpoints=127.0.0.1:2379,http://10.0.0.2:2379 "));
-  CHECK_THAT(
-      defrag("bare", "http://127.0.0.1:4001"),
-      ContainsSubstring("ETCDCTL_ENDPOINTS=http://127.0.0.1:4001,http://10.0.0.2:2379 etcdctl"));
+             ContainsSubstring("etcdctl --endpoints=127.0.0.1:2379,http://10.0.0.2:2379 "));
+  CHECK_THAT(defrag("bare", "http://127.0.0.1:4001"),
+             ContainsSubstring("--endpoints=http://127.0.0.1:4001,http://10.0.0.2:2379 defrag"));
   CHECK_THAT(defrag("rke", "http://10.0.0.1:2379"),
              ContainsSubstring("on m2: run the same defrag"));
 }

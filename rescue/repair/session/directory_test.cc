@@ -291,8 +291,8 @@ TEST_CASE("AnAlarmForSpaceIsPartOfTheVerdictAndTheWayOutIsExact") {
       fmt::format("{}", fmt::join(ToText(report::Answer(kApply, *applied)), "\n"));
   CHECK(said.find("\nWARNING ") != std::string::npos);
   // etcd compacts what is older than the raised revision by itself.
-  CHECK(said.find("etcdctl compact") == std::string::npos);
-  CHECK(said.find("etcdctl defrag ") != std::string::npos);
+  CHECK(said.find(" compact --physical ") == std::string::npos);
+  CHECK(said.find(" defrag --command-timeout=10m\n") != std::string::npos);
 }
 
 TEST_CASE("ReportsAreKeptBesideTheJournal") {

@@ -10,7 +10,7 @@ from etcdlab import LabError, check
 from etcdlab.waiting import wait_until
 
 MAX_ROUNDS = 8
-PROGRAM = r"(?:etcd-rescue|etcdctl\S*|systemctl|journalctl|docker|podman|tail|chown|mkdir|ETCDCTL_\S+) "
+PROGRAM = r"(?:etcd-rescue|etcdctl\S*|systemctl|journalctl|docker|podman|tail|chown|mkdir|env) "
 COMMAND = re.compile(rf"(?:.*?: )??({PROGRAM}.*)")
 # The only client that watches is Patroni, and its case shows that it needs no restart.
 NEEDS_NO_ACTION = re.compile(r"never start |restart (all programs|the clients) that watch |nothing to do"
@@ -29,7 +29,6 @@ class Operator:
         self.cluster = cluster
         self.program = program
         self.transcript = ""  # of everything since the last call of `forget`
-        self._functions = {}  # by machine
         self._saved = {}  # the machine that has each file
 
     def forget(self):
@@ -41,7 +40,7 @@ class Operator:
     def type(self, machine, command):
         """Returns the exit status and the answer."""
         line = re.sub(r"^etcd-rescue ", lambda _: self.program + " ", command)
-        status, output = machine.type(self._functions.get(machine, "") + line.replace("BACKUP", BACKUP))
+        status, output = machine.type(line.replace("BACKUP", BACKUP))
         output = output.replace(" /etcd-rescue ", " etcd-rescue ")  # its path in the container image
         self.transcript += output
         # A command that has asked has printed its plan before that.
@@ -70,9 +69,6 @@ class Operator:
 
     def run(self, machine, command):
         """Types a command, and follows the steps that it prints."""
-        if command.startswith("etcdctl()"):
-            self._functions[machine] = command + "; "
-            return
         status, answer = self.type(machine, command)
         verb = verb_of(command)
         if saved := SAVED_FILE.search(command):

@@ -209,7 +209,7 @@ def three_members_of_gardener(bench):
     applied = seed.node.type_and_confirm("etcd-rescue apply " + data)
     values["TEMPLATE"] = seed.node.type(filled_in(re.search(r"find TEMPLATE:\s+(.*)", applied)[1])).strip()
     start, delete, grow, release = map(filled_in, re.findall(
-        "^ +(?:delete the volumes of the lost members: )?(kubectl (?!.* get ).*)", applied, re.MULTILINE))
+        "^ +(kubectl .*)", applied, re.MULTILINE))
 
     def run(pod):
         pod.type("etcd-pod %s2379 > pod.log 2>&1 &" % gardener.URLS[name])

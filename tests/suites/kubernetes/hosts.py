@@ -194,13 +194,15 @@ GROW = ["here:  k=$(kubeadm init phase upload-certs --upload-certs | tail -1)",
 
 def follow(commands, here, there, more=""):
     """Types each of them where it says; `more` behind the one that another has printed."""
-    printed = ""
+    printed = version = ""
     for place, lines in itertools.groupby(commands, lambda command: command.partition(":")[0]):
         script = "\n".join(line.partition(":")[2].strip() for line in lines)
         if place == "here":
-            printed = here.type(script).strip().splitlines()[-1]
+            lookup = "find VERSION: "
+            printed = here.type(script.replace(lookup, "")).strip()
+            version, printed = lookup in script and re.search(r"Version: (\S+)", printed)[1], printed.splitlines()[-1]
         elif place == "there":
-            there.type(re.sub(r"(?m)^run the join command .*", lambda _: printed + more, script))
+            there.type(re.sub(r"(?m)^run the join command .*", lambda _: printed + more, script.replace("VERSION", version or "")))
         else:
             raise LabError("where is this to be typed? " + script)
 

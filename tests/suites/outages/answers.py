@@ -5,13 +5,13 @@ import re
 WIDTH = 80  # at which the program wraps sentences
 INDENT = 10  # the width of the labels' column
 PROGRAMS = (r"(?:etcd-rescue|etcdctl|systemctl|kubeadm|mv|cp|mkdir|install -d|chown|rm|du|tail|cat|ssh|docker|podman|k3s|k0s|oc"
-            r"|talosctl|(?:/\S+/)?(?:crictl|kubectl)|rke2-killall\.sh|rke2|\(umask)")
+            r"|talosctl|(?:/\S+/)?(?:crictl|kubectl)|rke2-killall\.sh|rke2|\(umask|\(test|env)")
 COMMAND = re.compile(PROGRAMS + "[ (]")
 # The label `otherwise` is so long that only one space follows it.
 LABELLED = re.compile(r"([a-zA-Z]+(?: yes| no| as)?(?= {2})|otherwise) +(.*)")
 NUMBER = re.compile(r"\d+\. +")
 PLACE = re.compile(r"(?:here|(?P<there>there)|(?P<healthy>on a healthy member)"
-                   r"|(?P<workstation>on your workstation)|on (?P<machine>\S+)): +")
+                   r"|(?P<workstation>on a host that can reach the node with SSH)|on (?P<machine>\S+)): +")
 HEADLINE = ""  # the label of lines that have none
 # check has no `next`. It prints the cure below each finding, after a colon or on a line of its own.
 NO_FINDINGS = (HEADLINE, "fine", "checked", "note")
@@ -60,7 +60,7 @@ def _continues(item, previous_line, text):
         return False
     if verb_of(text) and re.search(": " + COMMAND.pattern, item) and not item.endswith(" let"):
         return False
-    if NUMBER.match(text) or PLACE.match(text):
+    if NUMBER.match(text) or PLACE.match(text) or text.startswith("env -u "):
         return False
     # Only a single long word makes a wrapped line longer than the width.
     if len(previous_line) > WIDTH and len(previous_line[INDENT:].split()) > 1:
@@ -68,11 +68,19 @@ def _continues(item, previous_line, text):
     return len(previous_line) + 1 + len(text.split()[0]) > WIDTH
 
 
+def _without_comments(output):
+    """Returns the output with a script's comments as sentences, and with one command in each line."""
+    output = re.sub(r"(?m)^(.{%d})(\S.*\S)  # ([a-z].{0,19})$" % INDENT, r"\1\3: \2", output)
+    output = re.sub(r"(?m)^(.{%d}etcd-rescue diagnose .*--expect stopped) && " % INDENT, r"\1\n" + " " * INDENT, output)
+    # The spaces keep the width of the line, which shows whether it was wrapped.
+    return re.sub(r"(?m)^(.{%d})# " % INDENT, r"\1  ", output)
+
+
 class Answer:
     def __init__(self, output):
         self.output, self._items = output, {}
         items, previous_line = [], ""
-        for line in filter(str.strip, output.splitlines()):
+        for line in filter(str.strip, _without_comments(output).splitlines()):
             text = line.strip()
             if text.startswith("what next: "):
                 first_sentence = text.removeprefix("what next: ").split(". ")[0]

@@ -69,7 +69,6 @@ class Consoles:
         self.newcomer = None  # the machine that has returned last, until it is a member again
         self.last_output = ""  # of the last command that printed something
         self.watch = Watch(clients)  # is told of everything that may have changed the cluster
-        self._functions = {}  # the definition of a shell function for etcdctl, by machine
         self._look()
 
     def _look(self, advised_action=""):
@@ -92,8 +91,7 @@ class Consoles:
             command = _through_talosctl(machine, command)
         diagnoses = DIAGNOSES.match(command)
         variable = f"{recording.VARIABLE}={OBSERVATIONS} " if diagnoses else ""
-        function = self._functions.get(machine, "")
-        status, output = machine.run(function + variable + command)
+        status, output = machine.run(variable + command)
         if diagnoses:
             self._play.add_diagnosis(machine.name, machine.path(OBSERVATIONS),
                                      None if "--json" in command else output)
@@ -105,7 +103,7 @@ class Consoles:
         print(f"\n{machine.name}# {command}\n{shown}[exit {status}, {seconds:.1f} s]")
         self.referee.after_command(machine, as_printed, status, output, self.serves)
         self.referee.review_health(machine, as_printed, status,
-                                   lambda: machine.run(function + command)[0])
+                                   lambda: machine.run(command)[0])
         return status, output
 
     def converse(self, machine, verb, command, is_true):
@@ -153,10 +151,6 @@ class Consoles:
             self.newcomer = None
         self.referee.note_faults()
         self._look()
-
-    def define_function(self, machine, definition):
-        self.by_hand(machine, definition)
-        self._functions[machine] = definition + "; "
 
     def by_hand(self, machine, description):
         """Records an action that is no command line."""

@@ -13,11 +13,11 @@ PREVIOUS_FLAGS = re.compile(r", with its previous flags \(.*?\)")
 IF_STILL_LISTED = re.compile(
     r"if talosctl etcd members still lists it: (talosctl -n \S+ etcd) (.*)")
 IF_LOST = re.compile(r"if the machine is lost: (.*)")
-ON_WORKSTATION = "on your workstation: "
+ON_WORKSTATION = "on a host that can reach the node with SSH: "
 OUTBOX = "/run/lab/outbox"
 NO_ETCDCTL = "if etcdctl is missing: install it"
 DOES_NOT_APPLY = re.compile(
-    r"without the Machine API|if etcd has its own volume|start etcd: nothing to do"
+    r"without the Machine API|start etcd: nothing to do"
     r"|if it reports that the peer is not found|this does not compact"
     r"|find ARCHIVE|tar -tzf ARCHIVE pki/|if it has no service yet"
     r"|stop etcd: .*or let etcd-rescue apply kill etcd")

@@ -314,9 +314,7 @@ class Steps:
 
     def paste(self, machine, command):
         """Types a command and follows its output. Returns whether it, or its override, worked."""
-        if command.startswith("etcdctl()"):
-            self._consoles.define_function(machine, command)
-        elif saved := SAVED_FILE.search(command):
+        if saved := SAVED_FILE.search(command):
             self._save(machine, command, saved[1])
         elif verb_of(command) == "diagnose" and "--expect" not in command:
             self.sent_to = machine

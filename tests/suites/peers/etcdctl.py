@@ -18,8 +18,10 @@ FILES = {"trusted-ca-file": PKI + "/ca.crt", "cert-file": PKI + "/own.crt", "key
 RUNTIME = """#!/bin/sh
 case "$*" in *" etcdctl "*) ;; *) echo x etcd-io; exit ;; esac
 while case "$*" in *" etcdctl "*) ;; *) false ;; esac; do shift; done
-exec "$@"
+exec env -i PATH="$PATH" "$@"
 """
+# An operator's profile.
+OTHER_CLUSTER = "export ETCDCTL_API=2 ETCDCTL_ENDPOINTS=https://127.0.0.9:1 ETCDCTL_CACERT=/ca ETCDCTL_CERT=/cert ETCDCTL_KEY=/key\n"
 SNAP = "#!/bin/sh\nexec etcdctl \"$@\"\n"
 MAKE = """set -e
 cd "$1"; export OPENSSL_CONF=/dev/null
@@ -139,13 +141,13 @@ def every_kind(bench, version):
             print("%s# %s\n%s" % (os.path.basename(root), line, done.stdout))
             return done.stdout
         said = on_node("etcd-rescue next /%s" % place)
-        define = re.search(r"here:  (etcdctl\(\) .*)", said)
-        check(define, "%s: no etcdctl is printed: %s" % (kind, said))
-        for flag, file in re.findall(r"--(cacert|cert|key)=(\S+)", define[1] if kind in BY_ROW else ""):
+        disarm = re.search(r"^ +(\S.*) alarm disarm$", said, re.MULTILINE)
+        check(disarm, "%s: no etcdctl is printed: %s" % (kind, said))
+        for flag, file in re.findall(r"--(cacert|cert|key)=(\S+)", disarm[1] if kind in BY_ROW else ""):
             os.makedirs(os.path.dirname(root + file), exist_ok=True)
             shutil.copy(bench.path("pki", {"cacert": "ca.crt", "cert": "own.crt", "key": "own.key"}[flag]), root + file)
-        listed = on_node(define[1] + "\netcdctl alarm list")
-        check("NOSPACE" in listed, "%s: %s: %s" % (kind, define[1], listed))
+        listed = on_node(OTHER_CLUSTER + disarm[1] + " alarm list")
+        check("NOSPACE" in listed, "%s: %s: %s" % (kind, disarm[1], listed))
     return "%d kinds of nodes" % len(KINDS)
 
 

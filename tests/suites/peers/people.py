@@ -18,6 +18,7 @@ sys.path.insert(0, os.path.join(HERE, "..", "terminal"))
 
 from terminals import Pty  # noqa: E402
 
+PASTED = re.compile(r"(env|crictl|etcdctl|systemctl|du) ")  # a command below a step's title
 README = os.path.join(HERE, "..", "..", "..", "README.md")
 MANIFEST = "/etc/kubernetes/manifests/etcd.yaml"
 KUBEADM_NODE, PLAIN_NODE = "/var/lib/etcd", "/var/lib/etcd-data"   # their data directories
@@ -202,9 +203,9 @@ def three_nodes(bench, version, data, flags=(), is_aged=True):
 
 
 def first_command():
-    """The first command that the README shows with its output. The tests already run as root."""
+    """The first command that the README shows with its output."""
     with open(README) as text:
-        return re.search(r"^    \$ sudo (etcd-rescue .*)$", text.read(), re.MULTILINE)[1]
+        return re.search(r"^    root@\S+# (etcd-rescue .*)$", text.read(), re.MULTILINE)[1]
 
 
 def next_command(printed, verb):
@@ -235,7 +236,7 @@ def steps(printed):
         text = line[5:] if not found else line[10:]
         if re.match(r" *\d+\. ", text):
             found.append([text.strip().partition(". ")[2]])
-        elif re.match(r"here: |there: |then|on (\S+|each of them): |for a new ", text):
+        elif re.match(r"here: |there: |then|on (\S+|each of them): |for a new |# ", text) or PASTED.match(text):
             found[-1].append(text.strip())
         else:
             found[-1][-1] += " " + text.strip()
@@ -260,8 +261,8 @@ def follow(cluster, survivor, printed):
             bring_back(survivor, cluster.others(survivor), commands)
         else:
             for command in commands:
-                if command.startswith("here:"):
-                    survivor.type(command.removeprefix("here:"))
+                if PASTED.match(command):
+                    survivor.type(command)
     cluster.check_serves()
     for node in cluster.members:
         node.etcd.wait_ready(60)  # /health also reports alarms

@@ -91,7 +91,7 @@ def api_server_back_off(bench):
     cluster.lose(node)
     for command in ("apply --yes ", "next "):
         step = words(node.type("etcd-rescue " + command + DATA).partition("\nnext ")[2])
-        check(re.match(r"(1\. )?kube-apiserver is not running[^.]*CrashLoopBackOff.*?here: systemctl restart kubelet", step), step)
+        check(re.match(r"(1\. )?kube-apiserver is not running[^.]*CrashLoopBackOff.*?back-off: systemctl restart kubelet", step), step)
     node.type("cp /usr/bin/sleep kube-apiserver; ./kube-apiserver 60 & api=$!")
     node.type("until [ $(cat /proc/$api/comm) = kube-apiserver ]; do sleep 0.1; done")
     said = node.type("etcd-rescue next " + DATA)

@@ -185,8 +185,7 @@ def follow(lab, cause, is_stopped=False):
 
 
 def paste(lab, cause, text=""):
-    """Runs the commands of a printed step in one shell."""
-    commands = re.findall(r"^here: +(.*)$", cause["next"], re.MULTILINE) or cause["next"].splitlines()[-1:]
-    done = lab.shell("\n".join(commands), text)
+    """Pastes the whole printed block into one shell."""
+    done = lab.shell(cause["next"], text)
     check(done.returncode == 0, "the printed commands fail: " + done.stdout)
     lab.forget_output()

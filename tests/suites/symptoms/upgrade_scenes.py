@@ -19,12 +19,12 @@ def is_early_35(version):
     return is_35(version) and int(version.split(".")[2]) < 20
 
 
-def expect_risk(lab, code):
-    """diagnose calls the member healthy and has a note, whereas check fails. Returns the risk."""
+def expect_risk(lab, code, status=1):
+    """diagnose calls the member healthy and has a note, and check exits with `status`. Returns the risk."""
     expect(lab, "healthy", "none", names="`etcd-rescue check` shows the fix")
     done = lab.rescue.run("check", lab.members[0].data, "--json")
     risk = done.json()["diagnosis"]["causes"][-1]
-    check(done.status == 1 and risk["code"] == code, done.describe())
+    check(done.status == status and risk["code"] == code, done.describe())
     lab.shown.add(code)
     return risk
 
@@ -36,6 +36,7 @@ def v2_keys(lab):
     with urllib.request.urlopen(urllib.request.Request(member.url + "/v2/keys/old", b"value=1", method="PUT"), timeout=10):
         lab.write("second", 30)
     expect_risk(lab, "v2-data")
+    check("v2 API keys" in lab.rescue.run("check", member.data, "--quiet").stdout, "--quiet hides a problem")
     member.stop()
     lab.version, lab.flags = versions.newest("3.6"), {}
     member.crash()
@@ -53,7 +54,10 @@ def promoted_learners(lab):
         joiner.start()
         wait_until("the promotion", lambda added=added: first.client.member_promote(added) is None)
     lab.check_serves()
-    expect_risk(lab, "stale-learners")
+    expect_risk(lab, "stale-learners", status=0)
+    check("3.5.26" in lab.rescue.run("check", first.data).stdout, "check does not name the fix")
+    quiet = lab.rescue.run("check", first.data, "--quiet")
+    check((quiet.status, quiet.stdout, quiet.stderr) == (0, "", ""), quiet.describe())
     first.stop()
     lab.version = versions.newest("3.6")
     first.crash()

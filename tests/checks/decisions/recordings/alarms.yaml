@@ -129,10 +129,10 @@ commands:
                 2.1 MiB: 64.8 KiB live data, 1.6 MiB history, 508 KiB free pages
                 /busy 1.5 MiB (1 key), /first/ 17.7 KiB (40 keys)
       cluster   m2 and m3 are running and have a leader
-      next      free space in the database, so that etcd accepts writes again:
-                here:  etcdctl compact --physical 89 --command-timeout=10m
-                here:  etcdctl defrag --endpoints=127.0.0.1:2379,http://127.0.0.2:2379,http://127.0.0.3:2379 --command-timeout=10m
-                here:  etcdctl alarm disarm
+      next      # free space in the database, so that etcd accepts writes again:
+                etcdctl compact --physical 89 --command-timeout=10m
+                etcdctl defrag --endpoints=127.0.0.1:2379,http://127.0.0.2:2379,http://127.0.0.3:2379 --command-timeout=10m
+                etcdctl alarm disarm
   - diagnose: m1/2
     like: m1
     observed:

@@ -105,7 +105,7 @@ commands:
       evidence  this disk has 61 writes, and m2 has 76 writes
       cluster   m2: running, but did not confirm a leader in time
       note      do not start this data: it would make m2 exit
-      next      stop etcd: systemctl stop etcd
+      next      systemctl stop etcd  # stop etcd
                 etcd-rescue undo /var/lib/etcd
                 etcd-rescue diagnose /var/lib/etcd
   - diagnose: m1/2
@@ -153,7 +153,7 @@ commands:
       data      term 2, index 69; a repair would lose nothing on this disk
       checked   database structure, WAL, alarms, free space, configuration,
                 certificates, other members, etcd's log
-      next      start etcd: systemctl start etcd
+      next      systemctl start etcd  # start etcd
   - diagnose: m3
     like: m1
     observed:

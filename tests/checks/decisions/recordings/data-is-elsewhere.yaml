@@ -109,5 +109,5 @@ commands:
       This node stores its data in SQLite, not in etcd.
       evidence  /var/lib/rancher/k3s/server/db/state.db exists, and etcd's data
                 directory is empty
-      next      check the SQLite database, and the server's own log:
+      next      # check the SQLite database, and the server's own log:
                 sqlite3 -readonly /var/lib/rancher/k3s/server/db/state.db 'PRAGMA integrity_check'

@@ -108,10 +108,8 @@ commands:
                 could not retrieve cluster information from the given URLs
       cluster   m2: no response within 2 s; m3: unreachable from here
       also      etcd on m1 has no data.
-      next      stop etcd: systemctl stop etcd
-                etcd-rescue diagnose /var/lib/etcd --expect stopped
-                mv /var/lib/etcd/member /var/lib/etcd/member.replaced
-                mv -T /var/lib/etcd/member.bak /var/lib/etcd/member
+      next      systemctl stop etcd  # stop etcd
+                etcd-rescue diagnose /var/lib/etcd --expect stopped && mv /var/lib/etcd/member /var/lib/etcd/member.replaced && mv -T /var/lib/etcd/member.bak /var/lib/etcd/member
                 etcd-rescue diagnose /var/lib/etcd
   - diagnose: m1/2
     like: m1

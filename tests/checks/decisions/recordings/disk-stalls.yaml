@@ -79,6 +79,6 @@ commands:
                 milliseconds (etcd logs "slow fdatasync")
       cluster   m1 is the only member
       note      the data is not at fault, and a restart does not help
-      next      look for disk errors, and take other load off this disk or move etcd
-                to a faster one:
+      next      # look for disk errors, and take other load off this disk or move etcd
+                # to a faster one:
                 dmesg | tail -n 50; findmnt -T /srv/m1/etcd

@@ -377,7 +377,7 @@ commands:
       etcd on m3 is healthy.
       cluster   m3 is the only member
       checked   the WAL confirms only the values of 46 recent revisions
-      next      since the rescue, the cluster has only 1 of 3 members; add the rest:
+      next      # since the rescue, the cluster has only 1 of 3 members; add the rest:
                 etcd-rescue next /var/lib/etcd
   - diagnose: m2/2
     like: m2
@@ -537,7 +537,7 @@ commands:
       etcd on m3 is healthy.
       cluster   m3 is the only member
       checked   the WAL confirms only the values of 46 recent revisions
-      next      since the rescue, the cluster has only 1 of 3 members; add the rest:
+      next      # since the rescue, the cluster has only 1 of 3 members; add the rest:
                 etcd-rescue next /var/lib/etcd
   - diagnose: m2/3
     like: m2/2

@@ -90,7 +90,8 @@ commands:
       evidence  etcd logs "bind: address already in use"
       cluster   m1 is the only member
       note      if that is already corrected, start etcd: systemctl start etcd
-      next      find that process in etcd's network, often another etcd, and stop it:
+      next      # find that process in etcd's network, often another etcd, and stop
+                # it:
                 ss -ltnp 'sport = :2379'
   - diagnose: m1/3
     like: m1/2
@@ -117,4 +118,4 @@ commands:
       note      it may be killed for lack of memory or by a liveness probe, or its
                 start script may fail
       next      tail -n 50 /srv/m1.log
-                then start etcd: systemctl start etcd
+                systemctl start etcd  # then start etcd

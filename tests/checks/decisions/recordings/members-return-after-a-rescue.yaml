@@ -118,6 +118,6 @@ commands:
       also      etcd on m1 has a cluster of its own, with the same cluster ID as m2
                 and m3.
       note      do not start this data: it would make m2 and m3 exit
-      next      stop etcd: systemctl stop etcd
+      next      systemctl stop etcd  # stop etcd
                 etcd-rescue undo /srv/m1/etcd
                 etcd-rescue diagnose /srv/m1/etcd

@@ -148,14 +148,13 @@ commands:
       evidence  keeping /var/lib/etcd/member.bak loses 14 keys under /data/; and
                 changes to 1 key under /data/. Keeping the current data loses 44 keys:
                 43 under /data/ and 1 under probe; and changes to 1 key under /data/
+      cluster   m1 is the only member
       question  do you want the data in /var/lib/etcd/member.bak instead of the
                 current data?
-      if yes    put it back, which loses 14 keys under /data/; and changes to 1 key
-                under /data/:
-                stop etcd: mv /etc/kubernetes/manifests/etcd.yaml /root/
-                etcd-rescue diagnose /var/lib/etcd --expect stopped
-                mv /var/lib/etcd/member /var/lib/etcd/member.replaced
-                mv -T /var/lib/etcd/member.bak /var/lib/etcd/member
+      if yes    # put it back, which loses 14 keys under /data/; and changes to 1 key
+                # under /data/:
+                mv /etc/kubernetes/manifests/etcd.yaml /root/  # stop etcd
+                etcd-rescue diagnose /var/lib/etcd --expect stopped && mv /var/lib/etcd/member /var/lib/etcd/member.replaced && mv -T /var/lib/etcd/member.bak /var/lib/etcd/member
                 etcd-rescue diagnose /var/lib/etcd
       next      to keep the current data, move /var/lib/etcd/member.bak to another
                 place
@@ -254,7 +253,7 @@ commands:
       data      term 2, index 107; a repair would lose nothing on this disk
       checked   database structure, WAL, alarms, free space, configuration,
                 certificates, other members, etcd's log; the WAL confirms all values
-      next      start etcd: mv /root/etcd.yaml /etc/kubernetes/manifests/
+      next      mv /root/etcd.yaml /etc/kubernetes/manifests/  # start etcd
   - diagnose: m2
     like: m1
     observed:

@@ -99,7 +99,8 @@ commands:
       cluster   m1 is the only member
       note      if that does not help, kubelet's log has the reason:
                 journalctl -n 50 -u kubelet
-      next      start etcd by restarting kubelet: systemctl restart kubelet
+      next      # start etcd by restarting kubelet:
+                systemctl restart kubelet
   - diagnose: m1/3
     observed:
       data: {state: empty}

@@ -80,9 +80,9 @@ commands:
       etcd on m1 cannot run: its disk is full.
       evidence  0 B of free space is left (etcd logs "no space left on device")
       cluster   m1 is the only member
-      next      free up space on etcd's disk, but delete no etcd files: only 0 B is
-                free, and etcd exits if it cannot allocate 61 MiB:
-                here:  du -xah /srv/m1 | sort -h | tail
+      next      # free up space on etcd's disk, but delete no etcd files: only 0 B is
+                # free, and etcd exits if it cannot allocate 61 MiB:
+                du -xah /srv/m1 | sort -h | tail
   - diagnose: m1/2
     like: m1
     observed: {access: {free_bytes: none}, commands: {free_disk: []}}
@@ -98,7 +98,7 @@ commands:
                 certificates, etcd's log
       note      its disk has free space now; if it exits again, check the file system
                 and the quota of the path in that log line
-      next      start etcd: systemctl start etcd
+      next      systemctl start etcd  # start etcd
   - diagnose: m1/3
     like: m1
     observed:

@@ -116,7 +116,7 @@ commands:
       also      etcd on m1 has a cluster of its own, with the same cluster ID as m2
                 and m3.
       note      do not start this data: it would make m2 and m3 exit
-      next      stop etcd: systemctl stop etcd
+      next      systemctl stop etcd  # stop etcd
                 etcd-rescue undo /var/lib/etcd
                 etcd-rescue diagnose /var/lib/etcd
   - diagnose: m1/2
@@ -179,7 +179,7 @@ commands:
                 certificates, other members, etcd's log
       note      if etcd exits again, replace this member:
                 etcd-rescue rejoin /var/lib/etcd
-      next      start etcd: systemctl start etcd
+      next      systemctl start etcd  # start etcd
   - diagnose: m2
     like: m1/2
     observed:

@@ -99,7 +99,7 @@ commands:
       evidence  /srv/m1/etcd/member.bak has 40 writes, and the current data has no
                 writes
       cluster   m1 is the only member
-      next      stop etcd: systemctl stop etcd
+      next      systemctl stop etcd  # stop etcd
                 mv /srv/m1/etcd/member /srv/m1/etcd/member.replaced
                 mv -T /srv/m1/etcd/member.bak /srv/m1/etcd/member
                 etcd-rescue diagnose /srv/m1/etcd

@@ -112,7 +112,7 @@ commands:
       cluster   m1 is the only member
       checked   database structure, WAL, alarms, free space, configuration,
                 certificates, etcd's log
-      next      start etcd: systemctl start etcd
+      next      systemctl start etcd  # start etcd
   - diagnose: m1/4
     like: m1/3
     observed:
@@ -268,7 +268,7 @@ commands:
       evidence  cannot open /srv/m1/etcd: member/snap/db was deleted, and the only
                 remaining copy is held open by process 109 (etcd): do not stop that
                 process
-      next      copy the open files back, then let etcd restart:
+      next      # copy the open files back, then let etcd restart:
                 kill -STOP 109 && mkdir -p /srv/m1/etcd/member/snap && cp --preserve=all /proc/109/fd/9 /srv/m1/etcd/member/snap/db && kill -9 109
   - diagnose: m1/7
     like: m1/6
@@ -303,7 +303,7 @@ commands:
       evidence  /srv/m1/etcd-old/member has 40 writes, and the current data has no
                 writes
       also      etcd on m1 has no data.
-      next      stop etcd: systemctl stop etcd
+      next      systemctl stop etcd  # stop etcd
                 mv -T /srv/m1/etcd-old /srv/m1/etcd
                 etcd-rescue diagnose /srv/m1/etcd
   - diagnose: m1/8

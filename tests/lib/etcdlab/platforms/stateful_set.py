@@ -88,8 +88,11 @@ class StatefulSet:
         raise Failure(f'from server (NotFound): {kind} "{name}" not found')
 
     def _patch(self, spec):
+        keeps_claims = spec.pop("persistentVolumeClaimRetentionPolicy", None) == {"whenScaled": "Retain"}
         if not spec.keys() <= {"replicas", "ordinals"}:
             raise NotSimulated
+        if spec.get("replicas", self._replicas) < self._replicas and not keeps_claims:
+            raise Failure("with whenScaled: Delete, this would delete volumes")
         first = (spec["ordinals"] or {}).get("start", 0) if "ordinals" in spec else self._first
         return self._scale(first, spec.get("replicas", self._replicas))
 
