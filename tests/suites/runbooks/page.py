@@ -7,7 +7,6 @@ import re
 from nodes import check, tier
 
 RUNBOOK_PROMPT = re.compile(r"(?P<indent> {4})root@(?P<node>[\w-]+):~# (?P<command>.*)")
-README_PROMPT = re.compile(r"(?P<indent> *)\$ sudo (?P<command>etcd-rescue diagnose)")
 
 
 @dataclasses.dataclass
@@ -42,7 +41,7 @@ class Page:
             if line:
                 end = number + 1
         output = "\n".join(line.removeprefix(indent) for line in self.lines[start:end])
-        return Step(match.groupdict().get("node", "cp-0"), match["command"], output, indent, start, end)
+        return Step(match["node"], match["command"], output, indent, start, end)
 
     def save(self):
         """Writes the page with the present output of its steps."""
