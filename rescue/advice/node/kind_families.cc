@@ -119,7 +119,7 @@ NodeKind PodFamily() {
            .is_stopped = kPodIsStopped,
            .start = kMoveManifestBack,
            .restart = {Here("crictl stop $(crictl ps -q --name '^kube-')"),
-                       InLine("then on every node", "systemctl restart kubelet")},
+                       At("then on every node", Command("systemctl restart kubelet"))},
            .renew = {At("on each control plane node", Command("kubeadm certs renew all"))},
            .has_kubeadm_certificates = true,
            .etcdctl = {.exec = "crictl exec",
@@ -209,10 +209,7 @@ NodeKind K3sFamily() {
            "--cluster-reset-restore-path={usual_home}/server/db/restored.db --etcd-s3=false"),
        .renew = {At("on each server", Command("systemctl restart {unit}"))},
        // A server that still runs would join by itself as soon as its node is deleted.
-       // etcd's directory may be a mount point, so only its content is moved.
-       .others = {There("systemctl stop {unit}; d=/root/etcd-$(date +%s); "
-                        "mkdir -m 700 $d && mv {home}/server/db/etcd/* $d"),
-                  ConfirmReset(),
+       .others = {StopAndMoveData("systemctl stop {unit}", "{home}/server/db/etcd"), ConfirmReset(),
                   DeletesNode(Here("k3s kubectl delete node {node} --ignore-not-found")),
                   Here("cat {usual_home}/server/token"),
                   There(Sentence("in {usual_settings}, set `token` to the token printed "
@@ -260,8 +257,7 @@ NodeKind Rke2Family() {
            "rke2 server{home_option}{unit_options} --cluster-reset "
            "--cluster-reset-restore-path={usual_home}/server/db/restored.db --etcd-s3=false"),
        .renew = {At("on each server", Command("systemctl restart {unit}"))},
-       .others = {There("systemctl stop {unit}; {stop_script}; d=/root/etcd-$(date +%s); "
-                        "mkdir -m 700 $d && mv {home}/server/db/etcd/* $d"),
+       .others = {StopAndMoveData("systemctl stop {unit}; {stop_script}", "{home}/server/db/etcd"),
                   ConfirmReset(),
                   DeletesNode(
                       Here("{usual_home}/bin/kubectl --kubeconfig /etc/rancher/rke2/rke2.yaml "

@@ -71,6 +71,13 @@ inline Step Here(const char* command) { return Here(Command(command)); }
 inline Step There(Step step) { return Placed(StepPlace::There(), std::move(step)); }
 inline Step There(const char* command) { return There(Command(command)); }
 
+// Stops etcd there, and moves the content of its directory to /root. The directory itself may be a
+// mount point, or be missing.
+inline Step StopAndMoveData(const std::string& stop, const std::string& directory) {
+  return There(Step{.command = stop + "; d=/root/etcd-$(date +%s); mkdir -m 700 $d && for f in " +
+                               directory + R"(/*; do test ! -e "$f" || mv "$f" $d; done)"});
+}
+
 inline Step Destroying(Destroys what, Step step) {
   step.destroys = what;
   return step;

@@ -166,9 +166,8 @@ std::vector<NodeKind> MakeKinds() {
         .is_stopped = "docker ps does not list etcd",
         .start = "docker start etcd",
         // RKE cleans up a node that is taken out, so its data is moved first.
-        .others = {There("docker stop etcd; d=/root/etcd-$(date +%s); "
-                         "mkdir -m 700 $d && mv {data_directory}/* $d"),
-                   ConfirmReset(), Sentence("take {name} out of cluster.yml, then run rke up"),
+        .others = {StopAndMoveData("docker stop etcd", "{data_directory}"), ConfirmReset(),
+                   Sentence("take {name} out of cluster.yml, then run rke up"),
                    Sentence("add the node to cluster.yml again, then run rke up")},
         .manager = {.name = "RKE", .continues_with_others = true},
         .etcdctl = {.exec = "docker exec",
@@ -306,8 +305,7 @@ std::vector<NodeKind> MakeKinds() {
             .is_stopped = "rc-service {usual_unit} status prints stopped",
             .start = "rc-service {usual_unit} start",
             .renew = {At("on each server", Command("rc-service {unit} restart"))},
-            .others = {There("rc-service {unit} stop; d=/root/etcd-$(date +%s); "
-                             "mkdir -m 700 $d && mv {home}/server/db/etcd/* $d"),
+            .others = {StopAndMoveData("rc-service {unit} stop", "{home}/server/db/etcd"),
                        ConfirmReset(),
                        DeletesNode(Here("k3s kubectl delete node {node} --ignore-not-found")),
                        Here("cat {usual_home}/server/token"),

@@ -71,7 +71,7 @@ TEST_CASE("StepsAreThoseOfTheDistributionsSources") {
       // etcd's container outlives the service.
       {"rke2", &KindProcedures::others, "there: systemctl stop rke2-server; rke2-killall.sh; d="},
       // etcd's directory may be a mount point.
-      {"k3s", &KindProcedures::others, "mv /var/lib/rancher/k3s/server/db/etcd/* $d"},
+      {"k3s", &KindProcedures::others, "for f in /var/lib/rancher/k3s/server/db/etcd/*; do"},
       {"talos", &KindProcedures::others, "deletes all of /var"},
       {"talos", &KindProcedures::others, "use ETCD instead of EPHEMERAL"},
       // `k0s start` refuses a failed unit, and the reset deletes the unit with its flags.

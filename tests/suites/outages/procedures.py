@@ -67,6 +67,8 @@ class Procedures:
         elif found := IF_LOST.match(text):
             if self.subject in self._were_lost:
                 self._paste(machine, found[1])
+        elif text.startswith(ON_WORKSTATION + "find "):
+            pass  # fill_in knows the placeholder
         elif text.startswith(ON_WORKSTATION):
             self._type_on_workstation(machine, text.removeprefix(ON_WORKSTATION))
         elif text.startswith(NO_ETCDCTL):

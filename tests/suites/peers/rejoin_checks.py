@@ -263,7 +263,7 @@ def learners(bench, version):
             with open(member.data + "/member/snap/db", "w") as database:
                 fcntl.flock(database, fcntl.LOCK_EX)
                 said = " ".join(run.communicate()[1].split())
-        check(run.returncode == 1 and "received nothing" in said and "next check the firewall" in said, said)
+        check(run.returncode == 1 and "received nothing" in said and "next # check the firewall" in said, said)
         check(not listed_at(first, member), "the stuck learner keeps other machines from joining")
         member.before_start = lambda: listed_at(first, member)
         member.start()

@@ -8,7 +8,6 @@ import json
 import os
 import pathlib
 import re
-import shlex
 import shutil
 import threading
 
@@ -137,7 +136,7 @@ def wrong_value_on_leader(bench, version):
         check("which the quorum needs" in shown and status == 7 and "would copy the data of " + wrong.name in said, shown + said)
         hand_over, again = broken.check_refused("members-diverged")["error"]["steps"]
         check(again["action"] == "rejoin", str(again))
-        bench.tool(cluster.etcdctl, *shlex.split(hand_over["command"])[1:])
+        bench.tool("sh", "-c", hand_over["command"])
         with concurrent.futures.ThreadPoolExecutor() as pool:
             run = pool.submit(broken.rejoin, "--yes")
             moved = broken.data + "/before-rejoin-1/member/snap"

@@ -90,7 +90,7 @@ def api_server_back_off(bench):
     node.type("touch /etc/kubernetes/manifests/kube-apiserver.yaml")
     cluster.lose(node)
     for command in ("apply --yes ", "next "):
-        step = words(node.type("etcd-rescue " + command + DATA).partition("\nnext ")[2])
+        step = words(node.type("etcd-rescue " + command + DATA).partition("\nnext ")[2].replace("# ", ""))
         check(re.match(r"(1\. )?kube-apiserver is not running[^.]*CrashLoopBackOff.*?back-off: systemctl restart kubelet", step), step)
     node.type("cp /usr/bin/sleep kube-apiserver; ./kube-apiserver 60 & api=$!")
     node.type("until [ $(cat /proc/$api/comm) = kube-apiserver ]; do sleep 0.1; done")

@@ -225,5 +225,5 @@ def rejoin_names_the_manifest_that_it_has_moved_back(lab):
         lab.wait("the manifest to be moved back", lambda: os.path.exists(MANIFEST))
         pod = subprocess.run([lab.binary, *member.arguments()], text=True, capture_output=True, check=False)
         write_file("/var/log/pods/kube-system_etcd-m1_0/etcd/0.log", pod.stderr)
-        printed = " ".join(rejoin.stdout.read().split())
+        printed = " ".join(rejoin.stdout.read().replace("# ", "").split())
     check(rejoin.returncode == 1 and "--enable-v1 in " + MANIFEST in printed, printed)
