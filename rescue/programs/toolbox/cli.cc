@@ -185,13 +185,13 @@ void Declare(CLI::App& app, bool all, std::function<int(const Typed&)>& chosen) 
   const std::pair<const char*, std::vector<Command>> groups[] = {
       {"Recovery",
        {kDiagnoseCommand, kInspectCommand, kPlanCommand, kApplyCommand, kVerifyCommand,
-        kUndoCommand, kRejoinCommand, kDeletedCommand}},
+        kUndoCommand, kRejoinCommand, kDeletedCommand, kWizardCommand}},
       {"After a recovery", {kNextCommand, kReportCommand}},
       {"Inspection",
        {kCheckCommand, kHashCommand, kStatusCommand, kMembersCommand, kKeysCommand,
         kCompareCommand}},
       {"Backups", {kBackupsCommand, kSnapshotSaveCommand, kInitializeCommand}},
-      {"Disks", {kWizardCommand, kDisksCommand}},
+      {"Disks", {kDisksCommand}},
       {"", {kReadStoreCommand}},
       {"Jobs", {kRunCommand, kServeCommand, kSealSecretCommand, kDeriveKeyCommand}}};
   for (const auto& [group, commands] : groups) {

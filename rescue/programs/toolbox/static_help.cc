@@ -5,7 +5,8 @@ namespace {
 
 bool NeedsDisk(const std::string& name) {
   using enum session::Option::Kind;
-  if (name == "disk" || name == "remove-disposable" || name == "wait-for-disk") return true;
+  constexpr std::string_view kOwn[] = {"disk", "remove-disposable", "wait-for-disk", "appliance"};
+  if (compat::Contains(kOwn, name)) return true;
   return std::ranges::any_of(session::AllOptions(), [&](const session::Option& option) {
     return option.name == name && option.Is(kSecret | kUnlocking);
   });
@@ -13,7 +14,7 @@ bool NeedsDisk(const std::string& name) {
 
 // Removes each part that is about disks. `ends` are what may separate the parts.
 std::string WithoutDisks(std::string text, std::initializer_list<std::string_view> ends) {
-  for (const std::string_view mark : {"--disk", "--secret", "LABEL="}) {
+  for (const std::string_view mark : {"--disk", "--secret", "--appliance", "LABEL="}) {
     for (std::size_t at = 0; (at = text.find(mark)) != std::string::npos;) {
       std::size_t begin = 0;
       std::size_t end = text.size();
