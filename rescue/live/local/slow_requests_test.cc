@@ -21,7 +21,8 @@ const std::string kSlowWrite = SlowApply("1.26s", "", "size:4");
 std::string Repeat(std::string_view line, int count, int interval = 1, int age = 0) {
   std::string text;
   for (int left = count - 1; left >= 0; --left) {
-    text += fmt::format("{}.000 cp-0 etcd[8]: {}\n", kNow - age - (left * interval), line);
+    text += fmt::format("{}.000 cp-0 etcd[8]: {}\n", kNow - age - (std::int64_t{left} * interval),
+                        line);
   }
   return text;
 }
