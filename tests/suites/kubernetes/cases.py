@@ -209,7 +209,7 @@ def three_members_of_gardener(bench):
     applied = seed.node.type_and_confirm("etcd-rescue apply " + data)
     values["TEMPLATE"] = seed.node.type(filled_in(re.search(r"find TEMPLATE:\s+(.*)", applied)[1])).strip()
     start, delete, grow, release = map(filled_in, re.findall(
-        "^ +(kubectl .*)", applied, re.MULTILINE))
+        "^ +(kubectl (?!.* get statefulset ).*)", applied, re.MULTILINE))
 
     def run(pod):
         pod.type("etcd-pod %s2379 > pod.log 2>&1 &" % gardener.URLS[name])
@@ -217,10 +217,12 @@ def three_members_of_gardener(bench):
     seed.type(start, run)
     wait_until("the survivor", lambda: is_written(seed.pods[name]))
     written = check_written(seed.pods.values(), writers)
+    check(seed.node.type("kubectl get pvc -o jsonpath={..phase}").split() == ["Bound"] * 3, "scaling has deleted a claim")
     seed.type(delete)
     seed.type(grow, run)
     wait_until("three members", lambda: [member["learner"] for member in seed.pods[name].client().members()[1]] == [False] * 3, 240)
     seed.type(release)
+    check(seed.node.type("kubectl get pv -o name").count("/") == 3, "a lost member's volume was deleted with its claim")
     for writer in writers:
         writer.stop()
     total = check_written(seed.pods.values(), writers)

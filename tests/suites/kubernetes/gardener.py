@@ -20,6 +20,11 @@ CONFIGURATION = {
     "initial-advertise-peer-urls": {name: [url + "2380"] for name, url in URLS.items()},
     "advertise-client-urls": {name: [url + "2379"] for name, url in URLS.items()}}
 
+# As a provisioner makes it: it is deleted with its claim.
+VOLUME = ("{apiVersion: v1, kind: PersistentVolume, metadata: {name: %(name)s}, spec: {persistentVolumeReclaimPolicy: Delete, "
+          "claimRef: {namespace: default, name: main-etcd-%(name)s}, accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, "
+          "hostPath: {path: /tmp/%(name)s}}}")
+
 
 class Node(hosts.Host):
     """Where the volumes are mounted, and kubectl is typed."""
@@ -74,6 +79,8 @@ class Seed:
         self.bench, self.api, self.pods = bench, hosts.first_host(bench), {}
         self.node = Node(bench, 1, self.api)
         shutil.copy(os.path.join(hosts.HERE, "gardener.yaml"), self.node.root + "/root/")
+        for name in NAMES:
+            self.node.type("echo '%s' | kubectl apply -f -" % (VOLUME % {"name": name}))
         self.node.type("kubectl apply -f gardener.yaml")
         self.node.type("kubectl wait --for=condition=established crd/etcds.druid.gardener.cloud")
         self.node.type("echo '{apiVersion: druid.gardener.cloud/v1alpha1, kind: Etcd, metadata: {name: etcd-main}}' | kubectl apply -f -")

@@ -7,6 +7,8 @@ spec:
   replicas: 3
   serviceName: etcd-main-peer
   podManagementPolicy: Parallel
+  # Not etcd-druid's setting. With it, a plain scale-down would delete the volumes.
+  persistentVolumeClaimRetentionPolicy: {whenScaled: Delete}
   selector: {matchLabels: {instance: etcd-main}}
   template:
     metadata: {labels: {instance: etcd-main}}

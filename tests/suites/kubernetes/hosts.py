@@ -24,7 +24,7 @@ ENDPOINT = "api"            # where everybody finds an API server, as behind a l
 SKIPPED = "--skip-phases=preflight,kubelet-wait-bootstrap,wait-control-plane"
 SETUP = """
 mount --bind "$2" "$0/root/programs" && mount --bind "$0/.." "$0/root/.hosts" || exit
-for own in /var/lib /var/cache /opt /etc /root; do mount --rbind "$0$own" $own || exit; done
+for own in /var/lib /var/cache /var/log /opt /etc /root; do mount --rbind "$0$own" $own || exit; done
 hostname "$1"; cd /root; exec $3
 """
 
@@ -60,7 +60,7 @@ class Host:
     def __init__(self, bench, number):
         self.name, self.address = self.called % number, NETWORK + str(number + self.first_address)
         self.root = bench.path("%s-%d" % (self.name, len(os.listdir(bench.work))))
-        for folder in ("var/lib", "var/cache", "opt", "root/bin", "root/programs", "root/.hosts"):
+        for folder in ("var/lib", "var/cache", "var/log", "opt", "root/bin", "root/programs", "root/.hosts"):
             os.makedirs(os.path.join(self.root, folder))
         shutil.copytree("/etc", os.path.join(self.root, "etc"), symlinks=True, ignore=shutil.ignore_patterns("resolv.conf"))
         with open(os.path.join(self.root, "etc/resolv.conf"), "w") as text:

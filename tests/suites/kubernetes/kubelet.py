@@ -3,7 +3,7 @@
 host, starts them again when they end or no longer answer, and tells the API of them. Runs as the host's first process.
 
 What it keeps of kubelet's: a manifest that appears, changes or goes; the pause after a second end (10 s, twice as long each time, 5 minutes
-at most); liveness probes; mirror pods, from which `kubeadm join` learns where etcd is; the node and its heartbeat.
+at most); a log file for each start; liveness probes; mirror pods, from which `kubeadm join` learns where etcd is; the node and its heartbeat.
 """
 
 import base64
@@ -49,10 +49,11 @@ class Pod:
         self.runner.start()
 
     def run(self):
-        pause = 0
+        pause, logs = 0, "/var/log/pods/kube-system_%s-%s_0/%s" % (self.name, NAME, self.name)
+        os.makedirs(logs, exist_ok=True)
         while self.pauses(pause):
             started = time.monotonic()
-            with open("/root/%s.log" % self.name, "ab") as log:
+            with open("%s/%d.log" % (logs, len(os.listdir(logs))), "ab") as log:
                 self.process = subprocess.Popen(self.container["command"], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
             self.watch()
             self.ready = False
