@@ -41,6 +41,18 @@ TEST_CASE("TheMainSceneHasFiveScreensAndEndsWithWhatToDoNext") {
     }
     CHECK(Show(story.model).scroll == 6);
   }
+  SECTION("Enter shows the steps that do not fit before it powers off") {
+    story.model.page = 5;
+    story.model.body_rows = 12;
+    story.others.clear();
+    for (const int scroll : {4, 7}) {
+      story.Press("enter");
+      CHECK(Show(story.model).scroll == scroll);
+      CHECK(story.others.empty());
+    }
+    story.Press("enter");
+    CHECK_FALSE(story.others.empty());
+  }
   SECTION("undo asks for a word, and for the secret again") {
     story.Choose("More");
     story.Choose("Undo");

@@ -27,6 +27,13 @@ void MoveFocus(Model& model, const View& view, int by) {
   if (next >= 0 && next < items) SpotOf(model).focus = next;
 }
 
+// Powering off would take the remaining steps away unread.
+bool WouldHideSteps(Model& model, const View& view) {
+  return model.screen == Screen::kDone && model.overlay == Overlay::kNone &&
+         model.setup.appliance && model.result_status && view.focus == 0 &&
+         SpotOf(model).scroll < model.body_rows - model.page;
+}
+
 Effects Activate(Model& model, const View& view) {
   if (const auto choice = view.focused_choice()) return Choose(model, *choice);
   const Field* const field = view.focused_field();
@@ -119,7 +126,9 @@ Effects Press(Model& model, const Key& key) {
       }
       break;
     case Key::Kind::kEnter:
-      return Activate(model, view);
+      if (!WouldHideSteps(model, view)) return Activate(model, view);
+      Scroll(model, view, page);
+      break;
     case Key::Kind::kEscape:
       return Do(model, Action::kBack);
     case Key::Kind::kTab:
