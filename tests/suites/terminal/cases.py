@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import shlex
 import shutil
 import signal
 import subprocess
@@ -38,6 +39,11 @@ class Bench(disk_bench.Bench):
 
     def wizard(self, *words):
         return [self.program, "wizard", *words]
+
+    def recording_server(self):
+        """A shell command for `serve` that keeps the requests in the file "sent". It records each one before the server gets it,
+        because a client that has its response hangs up, which ends tee. For that, the file is tee's standard output."""
+        return f"/usr/bin/tee /dev/fd/3 3>&1 > {shlex.quote(self.path('sent'))} | {shlex.quote(self.program)} serve"
 
     def tmux(self, *words, **options):
         return Tmux(self.wizard(*words), self.work, **options)

@@ -203,7 +203,7 @@ def names_the_right_client(bench):
     meetings = [(f's/"protocol":2/"protocol":{version}/', words) for version in (1, 3) for words in commands]
     meetings.append(('s/"examines":true,//', commands[0]))
     for rewrite, words in meetings:
-        address = "exec:" + shlex.join(["sh", "-c", 'tee sent | "$0" serve | sed -u "$1"', bench.program, rewrite])
+        address = "exec:" + shlex.join(["sh", "-c", f"{bench.recording_server()} | sed -u {shlex.quote(rewrite)}"])
         client = subprocess.Popen([*CLIENT, address, *words], cwd=bench.work, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                                   stderr=subprocess.STDOUT, text=True)
         said = " ".join(client.communicate()[0].split())

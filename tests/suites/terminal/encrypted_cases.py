@@ -134,7 +134,7 @@ def in_a_job(bench):
 def by_the_client(bench):
     """rescue-client encrypts the secret, and says so when it does not."""
     sent = bench.path("sent")
-    server = "exec:/bin/sh -c " + shlex.quote(shlex.join(["/usr/bin/tee", sent]) + " | " + shlex.join([bench.program, "serve"]))
+    server = "exec:/bin/sh -c " + shlex.quote(bench.recording_server())
     with open(bench.other_secret, "rb") as file:
         plain = base64.b64encode(file.read()).decode()
     for options, path, is_plain, warns in (([], os.environ["PATH"], False, False), ([], bench.work, True, True),
