@@ -40,6 +40,14 @@ class Member {
     ProtoWriter(deletion).add_bytes(1, key);
     Log(kDeleteRangeField, deletion);
   }
+  // etcd rejects it, and neither the WAL nor the database shows that.
+  void RequestPutWithExpiredLease(const std::string& key) {
+    std::string put;
+    ProtoWriter(put).add_bytes(1, key);
+    ProtoWriter(put).add_bytes(2, "rejected");
+    ProtoWriter(put).add_uint64(3, 7);
+    Log(kPutField, put);
+  }
   // A transaction without comparisons, which deletes an existing key and then puts `keys`.
   void DeleteAndPut(const std::string& deleted, std::string_view keys) {
     history_.Delete(deleted);
@@ -175,6 +183,26 @@ TEST_CASE("CompactedLeavesAreExplainedByTheCompactionThatEtcdAccepted") {
   member.Put("abcdefgabcdefgabcdefg");
   member.Write({accepted, accepted}, 26, /*is_compaction_recorded=*/false);
   CHECK(member.Repair().compacted == accepted);
+}
+
+// Either request can have taken the one revision between "I" and "J", which was compacted.
+TEST_CASE("ARejectedPutDoesNotTakeTheRevisionOfALaterDeletion") {
+  Member member;
+  member.Put("xABCDEFk");
+  const std::uint64_t written = member.revision();
+  member.StartWal();
+  member.Put("HI");
+  member.RequestPutWithExpiredLease("k");
+  member.Delete("x");
+  member.Put("JKLMN");
+  const std::uint64_t compacted = member.revision();
+  member.Put("abcdefghijlmnopqrstu");
+  member.Write({compacted, compacted}, compacted + 11);
+  const auto repaired = member.Repair();
+  REQUIRE(repaired.revisions.contains("k"));
+  CHECK(repaired.revisions.at("k") == written);
+  CHECK_FALSE(repaired.revisions.contains("x"));
+  CHECK(repaired.loss.none());
 }
 
 // A copy of a running member, whose WAL was read before its database.

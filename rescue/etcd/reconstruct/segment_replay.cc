@@ -228,6 +228,8 @@ class SegmentReplayer {
       wrote = effect.may_write;
     } else if (fits || (is_other && !(is_counted && HasCorruptName(write.request(), *held)))) {
       wrote = fits;
+      // That the next revision is taken proves nothing if an earlier request need not have written.
+      if (!fits && has_presumed_write_) has_presumed_no_write_ = true;
     }
     const bool is_presumed = !wrote;
     if (is_presumed) wrote = PresumeOutcome(write, effect);
