@@ -22,7 +22,10 @@ class KeyTable {
     bool operator==(const Fingerprint&) const = default;
   };
 
-  KeyTable();
+  // Makes room for the expected keys at once, but for no more than 4,000,000.
+  explicit KeyTable(std::size_t expected_keys = 0);
+  KeyTable(KeyTable&&) = default;
+  KeyTable& operator=(KeyTable&&) = default;
 
   // Lookups in a large table are several times faster if they are grouped by shard, and if Prefetch
   // is called some lookups ahead.
@@ -54,7 +57,8 @@ class KeyTable {
   // A hash table with linear probing. Shards grow separately, so that growing never needs a second
   // copy of the whole table.
   struct Shard {
-    std::vector<Slot> slots = std::vector<Slot>(4);
+    std::vector<Slot> own_slots = std::vector<Slot>(4);
+    std::span<Slot> slots = own_slots;  // or a part of `reserved_`
     std::size_t used = 0;
 
     std::size_t HomeOf(const Fingerprint& key) const;
@@ -67,8 +71,36 @@ class KeyTable {
   Shard& ShardOf(const Fingerprint& key) { return shards_[ShardNumberOf(key)]; }
 
   std::array<std::uint64_t, 4> seeds_{};
+  std::vector<Slot> reserved_;
   std::vector<Shard> shards_ = std::vector<Shard>(kShards);
   std::size_t size_ = 0;
+};
+
+// Makes each lookup of a series some calls later, when its slot has arrived in the cache.
+template <typename Item>
+class DelayedLookups {
+ public:
+  // `take` gets what KeyTable::At returns, in the order of the calls of Add.
+  DelayedLookups(KeyTable& table, std::function<void(std::uint64_t* number, const Item&)> take)
+      : table_(table), take_(std::move(take)) {}
+
+  void Add(ByteView key, const Item& item) {
+    if (count_ == pending_.size()) Flush();
+    pending_[count_] = {table_.FingerprintOf(key), item};
+    table_.Prefetch(pending_[count_++].first);
+  }
+
+  void Flush() {
+    for (const auto& [key, item] : std::span(pending_).first(std::exchange(count_, 0))) {
+      take_(table_.At(key), item);
+    }
+  }
+
+ private:
+  KeyTable& table_;
+  std::function<void(std::uint64_t* number, const Item&)> take_;
+  std::array<std::pair<KeyTable::Fingerprint, Item>, 64> pending_;
+  std::size_t count_ = 0;
 };
 
 // Error "too-many-keys" (kRefused), for a table that is full.

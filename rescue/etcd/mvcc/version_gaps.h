@@ -17,10 +17,12 @@ struct GapRemoval {
   // They drop the records before each gap, and mark the history up to `revision` as compacted. The
   // newest record of a key always stays. Empty if more than 256 MiB would have to be copied.
   edit::EditList edits;
+  bool is_known = false;  // The records have been read.
 };
 
 // `path` is the file's name for the edits. Errors: those of reading, and "too-many-keys" (kRefused).
-Result<GapRemoval> PlanGapRemoval(const ReadableFile& file, const std::string& path);
+Result<GapRemoval> PlanGapRemoval(const ReadableFile& file, const std::string& path,
+                                  std::size_t expected_records = 0);
 
 // Error "needs-compaction" (kUsage) if there are gaps, but no edits.
 Status NeedRemovableGaps(const GapRemoval& gaps);
