@@ -264,16 +264,6 @@ class TreeVerifier {
   bool VerifyLimits(std::uint64_t page, const NodeSummary& node, const Place& place,
                     const BucketStatistics& bucket) {
     const std::uint64_t earlier_problems = report_.problem_count;
-    // bbolt stores the first key of every page that it writes in the page's parent (node.go, spill).
-    if (place.lower.limits() && node.first_hash != place.lower.key.Hash()) {
-      const auto first = ExactKey(page, 0);
-      const auto limit = ExactKey(place.lower.page, place.lower.element);
-      const bool is_below = first && limit && KeyLess(*first, *limit);
-      Problem(is_below ? ProblemKind::kKeyOrder : ProblemKind::kShape, page,
-              fmt::format("its first key is {} the range that branch page {} assigns to it",
-                          is_below ? "below" : "not the start of", place.lower.page),
-              place, bucket);
-    }
     if (place.upper.limits() && PackedKey::Compare(node.last, place.upper.key) != KeyOrder::kLess) {
       const auto last = ExactKey(page, node.count - 1);
       const auto limit = ExactKey(place.upper.page, place.upper.element);
@@ -283,6 +273,17 @@ class TreeVerifier {
                             place.upper.page),
                 place, bucket);
       }
+    }
+    // bbolt stores the first key of every page that it writes in the page's parent (node.go, spill).
+    if (report_.problem_count == earlier_problems && place.lower.limits() &&
+        node.first_hash != place.lower.key.Hash()) {
+      const auto first = ExactKey(page, 0);
+      const auto limit = ExactKey(place.lower.page, place.lower.element);
+      const bool is_below = first && limit && KeyLess(*first, *limit);
+      Problem(is_below ? ProblemKind::kKeyOrder : ProblemKind::kShape, page,
+              fmt::format("its first key is {} the range that branch page {} assigns to it",
+                          is_below ? "below" : "not the start of", place.lower.page),
+              place, bucket);
     }
     return report_.problem_count == earlier_problems;
   }

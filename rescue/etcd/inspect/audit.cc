@@ -99,11 +99,11 @@ class Auditor {
         backend_(*state.backend),
         wal_(backend_, /*has_all_keys=*/true, state.CountRecords()) {}
 
-  Result<AffectedKeys> Run(ShownRecords shown) {
+  Result<AuditResult> Run(ShownRecords shown) {
     const bool has_wal = state_.log && !LogIsForeign(state_);
     const raftlog::Log applied = has_wal ? EntriesLeadingTo(state_) : raftlog::Log();
     if (shown.empty() && std::ranges::none_of(applied.entries, &raftlog::EntryRef::has_request)) {
-      return AffectedKeys();
+      return AuditResult();
     }
     RETURN_IF_ERROR(ReadState(shown));
     for (const auto& [key, record] : shown) Compare(record);
@@ -114,7 +114,7 @@ class Auditor {
       if (write.is_certain)
         unexplained_.Add(key, write.entry != 0 ? Harm::kLost : Harm::kUncertain);
     }
-    return std::move(unexplained_);
+    return AuditResult{std::move(unexplained_), !wal_.has_version_gap()};
   }
 
  private:
@@ -215,7 +215,7 @@ class Auditor {
 
 }  // namespace
 
-Result<AffectedKeys> Audit(const AuditEvidence& evidence, const Findings& state) {
+Result<AuditResult> Audit(const AuditEvidence& evidence, const Findings& state) {
   ASSIGN_OR_RETURN(const auto amended, edit::MakeOverlay(evidence.data, state.amends));
   ASSIGN_OR_RETURN(const auto file, amended->Open(state.backend_path));
   ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(*file));

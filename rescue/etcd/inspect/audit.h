@@ -17,7 +17,12 @@ struct AuditEvidence {
   bool has_newest_tree_passed = false;
 };
 
-// `state` describes `evidence.data` after its amends. Returns the keys that nothing explains.
-Result<AffectedKeys> Audit(const AuditEvidence& evidence, const Findings& state);
+struct AuditResult {
+  AffectedKeys unexplained;
+  bool has_consecutive_versions = false;  // All records were read, and no key's history has a gap.
+};
+
+// `state` describes `evidence.data` after its amends.
+Result<AuditResult> Audit(const AuditEvidence& evidence, const Findings& state);
 
 }  // namespace rescue::etcd

@@ -59,6 +59,7 @@ struct Recovery {
   DatabaseLoss loss;
   std::optional<SupplementUse> supplement;
   GapRemoval gaps;  // Its edits follow Findings::amends, and the findings do not reflect them.
+  bool has_consecutive_versions = false;  // The audit has read all records, and found no gap.
   std::string zeroed_key;  // An earlier rescue has overwritten a sector of its value with zeros.
 
   bool is_corrupt() const { return !cause.empty() && !is_only_behind; }

@@ -103,8 +103,8 @@ bool NeedsNoRecovery(const RecoverySources& sources, const NewestCommit& newest)
           (newest.is_unsuspected() && HasEtcdCommitted(sources, newest.findings)));
 }
 
-Result<AffectedKeys> AuditState(const RecoverySources& sources, const NewestCommit& newest,
-                                const Findings& state) {
+Result<AuditResult> AuditState(const RecoverySources& sources, const NewestCommit& newest,
+                               const Findings& state) {
   return Audit({sources.data, sources.unwatched, !newest.checks.has_failed()}, state);
 }
 
@@ -148,8 +148,8 @@ CandidateState TryPreviousCommit(const RecoverySources& sources, const NewestCom
   if (!checks.has_passed()) return std::nullopt;
   ASSIGN_OR_RETURN(const bool is_faithful, IsReplayFaithful(sources.data, found, previous));
   if (!is_faithful) return std::nullopt;
-  ASSIGN_OR_RETURN(const AffectedKeys unexplained, AuditState(sources, newest, previous));
-  if (!unexplained.names.empty()) return std::nullopt;
+  ASSIGN_OR_RETURN(const AuditResult audit, AuditState(sources, newest, previous));
+  if (!audit.unexplained.names.empty()) return std::nullopt;
   previous.missing_bytes = found.missing_bytes;
   previous.backend->meta_problem =
       "the last commit was only partly written: " + newest.checks.reason();
@@ -327,8 +327,9 @@ Result<Findings> ChooseState(const RecoverySources& sources, Findings found) {
   ASSIGN_OR_RETURN(Findings state, ChooseAfterScan(sources, newest));
   if (NeedsNoRecovery(sources, newest)) return std::move(newest.findings);
   if (state.backend_error) return state;
-  ASSIGN_OR_RETURN(const AffectedKeys unexplained, AuditState(sources, newest, state));
-  AddUnexplainedKeys(unexplained, state.recovery);
+  ASSIGN_OR_RETURN(const AuditResult audit, AuditState(sources, newest, state));
+  AddUnexplainedKeys(audit.unexplained, state.recovery);
+  state.recovery.has_consecutive_versions = audit.has_consecutive_versions;
   return state;
 }
 
@@ -357,12 +358,12 @@ Result<Findings> RecoverDatabase(const FileView& data, const FileView& unwatched
   if (is_absent || IsUnusedDatabase(data, found) || found.Unknown() != nullptr) return found;
   ASSIGN_OR_RETURN(Findings best,
                    ChooseState({data, unwatched, supplement, inspect}, std::move(found)));
-  if (best.backend_error || !best.MayHaveGaps()) return best;
+  if (best.backend_error || !best.MayHaveGaps() || best.recovery.has_consecutive_versions)
+    return best;
   ASSIGN_OR_RETURN(const auto amended, edit::MakeOverlay(data, best.amends));
   ASSIGN_OR_RETURN(const auto file, amended->Open(best.backend_path));
   // This fails if a running etcd has written meanwhile. The rehearsal of a plan checks again.
-  best.recovery.gaps =
-      PlanGapRemoval(*file, best.backend_path, best.CountRecords()).value_or(GapRemoval());
+  best.recovery.gaps = PlanGapRemoval(*file, best.backend_path).value_or(GapRemoval());
   return best;
 }
 

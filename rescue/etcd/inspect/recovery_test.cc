@@ -162,7 +162,7 @@ std::set<std::string> AuditEdits(const FileView& files, const edit::EditList& ed
   options.recover = false;
   Findings state = Inspect(*edit::MakeOverlay(files, edits).value(), options).value();
   state.amends = edits;
-  const AffectedKeys unexplained = Audit({files, files, true}, state).value();
+  const AffectedKeys unexplained = Audit({files, files, true}, state).value().unexplained;
   const auto names = unexplained.names | std::views::keys;
   return {names.begin(), names.end()};
 }

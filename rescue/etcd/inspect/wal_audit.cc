@@ -2,9 +2,12 @@
 
 #include "rescue/etcd/inspect/forced_change.h"
 #include "rescue/etcd/mvcc/bump.h"
+#include "rescue/etcd/mvcc/version_gaps.h"
 
 namespace rescue::etcd {
 namespace {
+
+constexpr std::size_t kRecordsPerLookup = 64;
 
 // Adds the keys whose state decides what the operation does to other keys.
 void AddReadKeys(const Operation& operation, std::set<std::string_view>& keys) {
@@ -57,7 +60,6 @@ std::uint64_t WalAudit::RangeEntries::At(std::string_view key) const {
 WalAudit::WalAudit(const Backend& backend, bool has_all_keys, std::size_t expected_records)
     : has_all_keys_(has_all_keys),
       positions_(expected_records),
-      new_records_(positions_, std::bind_front(&WalAudit::KeepRecord, this)),
       rules_([this](std::string_view key) { return StateForRules(key); }, Admission()) {
   for (const Lease& lease : backend.leases) rules_.SetLease(lease.id, true);
 }
@@ -65,28 +67,43 @@ WalAudit::WalAudit(const Backend& backend, bool has_all_keys, std::size_t expect
 void WalAudit::AddRecord(std::string_view key, std::uint64_t revision, KeyState state) {
   if (key.empty()) return;  // a revision bump
   state.modified = revision;
-  new_records_.Add(AsBytes(key), state);
+  new_records_.push_back({positions_.FingerprintOf(AsBytes(key)), state});
+  positions_.Prefetch(new_records_.back().key);
+  if (new_records_.size() == kRecordsPerLookup) KeepNewRecords();
 }
 
-void WalAudit::KeepRecord(std::uint64_t* position, const KeyState& state) {
-  is_full_ = is_full_ || position == nullptr;
-  if (position == nullptr) return;
-  if (*position == KeyTable::kNone) {
-    *position = records_.size();
-    records_.emplace_back();
+void WalAudit::KeepNewRecords() {
+  for (const LastRecord& record : new_records_) {
+    std::uint64_t* const position = positions_.At(record.key);
+    is_full_ = is_full_ || position == nullptr;
+    if (position == nullptr) continue;
+    if (record.state.lease != 0) live_leases_.insert(record.state.lease);
+    if (*position == KeyTable::kNone) {
+      *position = records_.size();
+      records_.push_back(record);
+      continue;
+    }
+    LastRecord& last = records_[*position];
+    has_version_gap_ = has_version_gap_ || HasVersionGap(last.state, record.state);
+    last = record;
   }
-  records_[*position].state = state;
-  if (state.lease != 0) live_leases_.insert(state.lease);
+  new_records_.clear();
 }
 
 Status WalAudit::EndRecords() {
-  new_records_.Flush();
+  KeepNewRecords();
   return is_full_ ? TooManyKeys("audit the repair") : Status();
 }
 
 WalAudit::LastRecord* WalAudit::Find(std::string_view key) {
-  const std::uint64_t* const position = key.empty() ? nullptr : positions_.Find(AsBytes(key));
-  return position != nullptr ? &records_[*position] : nullptr;
+  if (key.empty()) return nullptr;
+  const KeyTable::Fingerprint fingerprint = positions_.FingerprintOf(AsBytes(key));
+  // The WAL creates keys in the order of `records_`, which saves most random accesses.
+  if (last_found_ + 1 < records_.size() && records_[last_found_ + 1].key == fingerprint) {
+    return &records_[++last_found_];
+  }
+  const std::uint64_t* const position = positions_.Find(fingerprint);
+  return position != nullptr ? &records_[last_found_ = *position] : nullptr;
 }
 
 std::uint64_t WalAudit::RevisionOf(std::string_view key) {
@@ -146,9 +163,6 @@ void WalAudit::FollowLease(std::uint64_t entry, const KeyRequest& request, Fact 
 
 void WalAudit::Follow(std::uint64_t entry, const KeyRequest& request, Fact is_admitted) {
   FollowLease(entry, request, is_admitted);
-  for (const Operation& it : request.operation.success) {
-    positions_.Prefetch(positions_.FingerprintOf(AsBytes(it.key)));
-  }
   std::vector<const Operation*> unexplained;
   ForEachWrite(request, [&](const Operation& write) {
     if (write.range_end.empty()) {

@@ -35,6 +35,7 @@ class WalAudit {
   // Takes the state's records in ascending order.
   void AddRecord(std::string_view key, std::uint64_t revision, KeyState state);
   Status EndRecords();
+  bool has_version_gap() const { return has_version_gap_; }
   // Returns the revision of the key's last record, which may be a deletion, or 0.
   std::uint64_t RevisionOf(std::string_view key);
   bool IsLive(std::string_view key);
@@ -63,6 +64,7 @@ class WalAudit {
   };
 
   struct LastRecord {
+    KeyTable::Fingerprint key;
     KeyState state;                     // A deletion has only `modified`.
     std::uint64_t written_at : 63 = 0;  // the last entry that can have left this record
     std::uint64_t is_open : 1 = 0;      // The key is in `open_`.
@@ -73,7 +75,7 @@ class WalAudit {
     bool has_any_lease = false;
   };
 
-  void KeepRecord(std::uint64_t* position, const KeyState& state);
+  void KeepNewRecords();
   LastRecord* Find(std::string_view key);
   std::optional<KeyState> StateForRules(std::string_view key);
   bool Explains(std::uint64_t entry, const Operation& write);
@@ -84,9 +86,12 @@ class WalAudit {
 
   const bool has_all_keys_;
   KeyTable positions_;  // in `records_`
-  DelayedLookups<KeyState> new_records_;
+  // Their lookups wait until the slots have arrived in the cache.
+  std::vector<LastRecord> new_records_;
   bool is_full_ = false;
+  bool has_version_gap_ = false;
   std::deque<LastRecord> records_;
+  std::size_t last_found_ = 0;           // in `records_`
   std::set<std::uint64_t> live_leases_;  // that any put among the records has
   std::map<std::string, KeyState, std::less<>> expected_;
   std::map<std::string, OpenWrite, std::less<>> open_;

@@ -116,8 +116,7 @@ std::uint64_t* KeyTable::At(const Fingerprint& fingerprint) {
   return &slot.number;
 }
 
-std::uint64_t* KeyTable::Find(ByteView key) {
-  const Fingerprint fingerprint = FingerprintOf(key);
+std::uint64_t* KeyTable::Find(const Fingerprint& fingerprint) {
   Shard& shard = ShardOf(fingerprint);
   Slot& slot = shard.slots[shard.Locate(fingerprint)];
   return slot.is_used() ? &slot.number : nullptr;

@@ -39,7 +39,8 @@ class KeyTable {
   std::uint64_t* At(const Fingerprint& fingerprint);
   std::uint64_t* At(ByteView key) { return At(FingerprintOf(key)); }
   // Returns nullptr for a key that is not in the table.
-  std::uint64_t* Find(ByteView key);
+  std::uint64_t* Find(const Fingerprint& fingerprint);
+  std::uint64_t* Find(ByteView key) { return Find(FingerprintOf(key)); }
   // Removes the key and returns its number, or kNone if it was not there.
   std::uint64_t Take(const Fingerprint& fingerprint);
   std::uint64_t Take(ByteView key) { return Take(FingerprintOf(key)); }
@@ -74,33 +75,6 @@ class KeyTable {
   std::vector<Slot> reserved_;
   std::vector<Shard> shards_ = std::vector<Shard>(kShards);
   std::size_t size_ = 0;
-};
-
-// Makes each lookup of a series some calls later, when its slot has arrived in the cache.
-template <typename Item>
-class DelayedLookups {
- public:
-  // `take` gets what KeyTable::At returns, in the order of the calls of Add.
-  DelayedLookups(KeyTable& table, std::function<void(std::uint64_t* number, const Item&)> take)
-      : table_(table), take_(std::move(take)) {}
-
-  void Add(ByteView key, const Item& item) {
-    if (count_ == pending_.size()) Flush();
-    pending_[count_] = {table_.FingerprintOf(key), item};
-    table_.Prefetch(pending_[count_++].first);
-  }
-
-  void Flush() {
-    for (const auto& [key, item] : std::span(pending_).first(std::exchange(count_, 0))) {
-      take_(table_.At(key), item);
-    }
-  }
-
- private:
-  KeyTable& table_;
-  std::function<void(std::uint64_t* number, const Item&)> take_;
-  std::array<std::pair<KeyTable::Fingerprint, Item>, 64> pending_;
-  std::size_t count_ = 0;
 };
 
 // Error "too-many-keys" (kRefused), for a table that is full.

@@ -18,18 +18,11 @@ std::uint32_t NumbersOf(std::uint64_t create_revision, std::uint64_t version) {
   return static_cast<std::uint32_t>((create_revision * 0x9E37'79B9'7F4A'7C15 >> 32) + version);
 }
 
-struct NumberedRecord {
-  std::size_t position = 0;
-  std::uint64_t revision = 0;
-  std::uint64_t create_revision = 0;
-  std::uint64_t version = 0;
-  bool tombstone = false;
-};
-
-bool Follows(const NumberedRecord& record, std::uint32_t previous) {
-  if (record.tombstone) return previous != 0;
-  if (previous == 0) return record.version == 1 && record.create_revision == record.revision;
-  return NumbersOf(record.create_revision, record.version - 1) == previous;
+// `record` has its revision in `modified`, also if it is a deletion.
+bool Follows(const KeyState& record, std::uint32_t previous) {
+  if (record.created == 0) return previous != 0;
+  if (previous == 0) return record.version == 1 && record.created == record.modified;
+  return NumbersOf(record.created, record.version - 1) == previous;
 }
 
 // The key bucket in 8 bytes for each record, which is identified by its position.
@@ -47,24 +40,11 @@ struct RecordChains {
   std::uint64_t last_gap_revision = 0;
 };
 
-Result<RecordChains> ReadRecordChains(const bolt::Database& database, const bolt::Bucket& keys,
-                                      std::size_t expected_records) {
+Result<RecordChains> ReadRecordChains(const bolt::Database& database, const bolt::Bucket& keys) {
   RecordChains chains;
   ASSIGN_OR_RETURN(chains.leaves, bolt::ListLeaves(keys));
-  KeyTable newest(expected_records);  // the position and the numbers of each key's last record
+  KeyTable newest;  // the position and the numbers of each key's last record
   bool has_room = true;
-  DelayedLookups<NumberedRecord> links(newest, [&](std::uint64_t* last, const NumberedRecord& it) {
-    has_room = has_room && last != nullptr && it.position < UINT32_MAX;
-    if (!has_room) return;
-    const std::uint64_t previous =
-        std::exchange(*last, it.position << 32 | NumbersOf(it.create_revision, it.version));
-    if (previous == KeyTable::kNone) return;
-    chains.records[previous >> 32].next = static_cast<std::uint32_t>(it.position);
-    if (Follows(it, static_cast<std::uint32_t>(previous))) return;
-    chains.records[it.position].follows_gap = 1;
-    chains.last_gap = it.position;
-    chains.last_gap_revision = it.revision;
-  });
   RETURN_IF_ERROR(ForEachKeyOutline(database, {}, [&](const KeyOutline& record) {
     const std::size_t position = chains.records.size();
     const std::size_t leaf = chains.leaf_starts.size();
@@ -74,11 +54,20 @@ Result<RecordChains> ReadRecordChains(const bolt::Database& database, const bolt
     }
     chains.records.emplace_back().size = record.raw_size() & 0x7FFF'FFFF;
     if (record.key.empty()) return true;  // a revision bump
-    links.Add(record.key, {position, record.revision.main, record.create_revision, record.version,
-                           record.tombstone});
-    return has_room;
+    std::uint64_t* const last = newest.At(record.key);
+    has_room = last != nullptr && position < UINT32_MAX;
+    if (!has_room) return false;
+    const std::uint64_t previous =
+        std::exchange(*last, position << 32 | NumbersOf(record.create_revision, record.version));
+    if (previous == KeyTable::kNone) return true;
+    chains.records[previous >> 32].next = static_cast<std::uint32_t>(position);
+    const KeyState state{record.create_revision, record.revision.main, record.version};
+    if (Follows(state, static_cast<std::uint32_t>(previous))) return true;
+    chains.records.back().follows_gap = 1;
+    chains.last_gap = position;
+    chains.last_gap_revision = record.revision.main;
+    return true;
   }));
-  links.Flush();
   if (!has_room) return TooManyKeys("check the versions of the keys");
   chains.leaf_starts.resize(chains.leaves.size() + 1, chains.records.size());
   return chains;
@@ -157,13 +146,16 @@ Result<bolt::BucketTrees> CopySmallBuckets(const bolt::Database& database, std::
 
 }  // namespace
 
-Result<GapRemoval> PlanGapRemoval(const ReadableFile& file, const std::string& path,
-                                  std::size_t expected_records) {
+bool HasVersionGap(const KeyState& previous, const KeyState& next) {
+  return !Follows(next, NumbersOf(previous.created, previous.version));
+}
+
+Result<GapRemoval> PlanGapRemoval(const ReadableFile& file, const std::string& path) {
   ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(file));
   ASSIGN_OR_RETURN(const auto keys, database.FindBucket(AsBytes(kKeyBucket)));
   if (!keys) return GapRemoval();
-  ASSIGN_OR_RETURN(const RecordChains chains, ReadRecordChains(database, *keys, expected_records));
-  GapRemoval removal{.revision = chains.last_gap_revision, .edits = {}, .is_known = true};
+  ASSIGN_OR_RETURN(const RecordChains chains, ReadRecordChains(database, *keys));
+  GapRemoval removal{chains.last_gap_revision, {}};
   if (removal.revision == 0) return removal;
   const DroppedRecords dropped = std::ranges::min(ChooseDroppedRecords(chains, /*compacts=*/false),
                                                   ChooseDroppedRecords(chains, /*compacts=*/true),

@@ -7,9 +7,12 @@
 #pragma once
 
 #include "rescue/common/edit/edit.h"
-#include "rescue/etcd/bolt/database.h"
+#include "rescue/etcd/mvcc/replay.h"
 
 namespace rescue::etcd {
+
+// Takes two consecutive records of a key. `modified` is their revision, also of a deletion.
+bool HasVersionGap(const KeyState& previous, const KeyState& next);
 
 struct GapRemoval {
   // Of the newest record that does not follow from its key's previous one; 0 if there is none.
@@ -17,12 +20,10 @@ struct GapRemoval {
   // They drop the records before each gap, and mark the history up to `revision` as compacted. The
   // newest record of a key always stays. Empty if more than 256 MiB would have to be copied.
   edit::EditList edits;
-  bool is_known = false;  // The records have been read.
 };
 
 // `path` is the file's name for the edits. Errors: those of reading, and "too-many-keys" (kRefused).
-Result<GapRemoval> PlanGapRemoval(const ReadableFile& file, const std::string& path,
-                                  std::size_t expected_records = 0);
+Result<GapRemoval> PlanGapRemoval(const ReadableFile& file, const std::string& path);
 
 // Error "needs-compaction" (kUsage) if there are gaps, but no edits.
 Status NeedRemovableGaps(const GapRemoval& gaps);

@@ -104,9 +104,14 @@ TEST_CASE("ADestroyedSectorInTheAppliedPartOfTheWalLosesNothing") {
 // The disk may have dropped other writes too.
 TEST_CASE("AnUnexplainedHoleBesideUnverifiedValuesIsALoss") {
   const ShortWal survivor;
-  const std::uint64_t applied =
-      survivor.intact.log->Find(survivor.intact.ConsistentIndex())->record_offset;
-  const WithHole data(*survivor.files, survivor.end.path, survivor.SectorOf(applied / 2), false);
+  // The hole is in the last applied value of several pages, so nothing else confirms that.
+  std::uint64_t middle = 0;
+  for (const raftlog::EntryRef& it : survivor.intact.log->entries) {
+    if (it.index < survivor.intact.ConsistentIndex() && it.data_size > 3 * kTestSector)
+      middle = it.record_offset + it.data_size / 2;
+  }
+  REQUIRE(middle > 0);
+  const WithHole data(*survivor.files, survivor.end.path, survivor.SectorOf(middle), false);
   const Findings findings = Inspect(data).value();
   CHECK_FALSE(PlanNewWal(data, findings).facts.loss.none());
   CHECK_FALSE(IsWalOlder(findings));

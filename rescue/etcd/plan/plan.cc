@@ -231,9 +231,8 @@ Result<Rehearsal> RehearseOn(const FileView& data, const Findings& before, Plan&
         fmt::format("etcd would fail to read {}", after.check->unreadable.front().reason));
   }
   // The overlay shows the source of a compacted copy, which itself has only one record of each key.
-  const bool has_no_gaps = before.recovery.gaps.is_known && before.recovery.gaps.revision == 0;
-  if (((before.MayHaveGaps() && !has_no_gaps) || plan.strategy == Strategy::kRebuild) &&
-      !plan.compacts_database()) {
+  const bool may_have_gaps = before.MayHaveGaps() && !before.recovery.has_consecutive_versions;
+  if ((may_have_gaps || plan.strategy == Strategy::kRebuild) && !plan.compacts_database()) {
     RETURN_IF_ERROR(CheckVersions(**overlay, after.backend_path));
   }
   if (!after.check) {

@@ -113,8 +113,12 @@ class Reconstructor {
     RETURN_IF_ERROR(AddFile(std::move(opened)));
     ScannedFile& file = files_.back();
     file.is_tree_trusted = is_database && member_.is_tree_trusted;
+    const std::uint64_t limit =
+        file.is_tree_trusted ? DropUncommittedBump(file.scan) : kLargestRevision;
     ASSIGN_OR_RETURN(auto roots, ReadRootPages(file));
-    std::erase_if(roots, [this](const RootPage& root) { return IsOfFormerCluster(root); });
+    std::erase_if(roots, [&](const RootPage& root) {
+      return IsOfFormerCluster(root) || root.keys.scheduled > limit;
+    });
     roots.resize(std::min(roots.size(), kMaxRootPages));
     std::vector<KeyTree> trees;
     for (RootPage& root : roots) {
@@ -124,6 +128,19 @@ class Reconstructor {
     }
     LinkLeaves(file, trees, is_database ? FindCurrentKeyRoot(file) : 0);
     return {};
+  }
+
+  // An interrupted rescue has written the pages of its revision bump, but no meta page. Returns the
+  // highest revision that a page can have without that.
+  std::uint64_t DropUncommittedBump(PageScan& scan) const {
+    if (member_.log && LastEntryBeforeRescue(*member_.log) >= member_.ConsistentIndex())
+      return kLargestRevision;
+    const std::uint64_t limit = member_.backend->revision() + kRevisionUnit / 2;
+    std::erase_if(scan.leaves, [&](const KeyLeaf& it) { return it.last.main > limit; });
+    std::erase_if(scan.branches,
+                  [&](const KeyBranch& it) { return it.children.back().first.main > limit; });
+    if (scan.highest_put > limit) scan.highest_put = member_.backend->latest.main;
+    return limit;
   }
 
   // A restore resets the consistent index, and leaves root pages with higher ones in the file.

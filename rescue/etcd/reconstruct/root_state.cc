@@ -30,8 +30,9 @@ Bytes EncodeNumber(std::uint64_t number) { return ToBytes(BytesOf(ub64(number)))
 
 // If the buckets need several leaves, the last of them looks like a root page by itself.
 bool HasFirstBuckets(const bolt::Database& database) {
-  const auto early = database.FindBucket(AsBytes("auth"));
-  return !early || early->has_value();
+  const auto first = database.FindBucket(AsBytes("auth"));
+  const auto last = database.FindBucket(AsBytes("members"));
+  return !first || first->has_value() || !last || !last->has_value();
 }
 
 class RootRecovery {

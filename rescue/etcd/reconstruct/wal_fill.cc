@@ -116,7 +116,8 @@ Status FillFromBeforeGap(const FillSources& sources, std::uint64_t highest, WalF
   const auto is_explained_twice = [&](const auto& range) {
     return fill.explained.ContainsAny(range.first, range.second);
   };
-  if (older.conflicts > 0 || std::ranges::any_of(older.explained.ranges(), is_explained_twice)) {
+  if (older.conflicts > (older.has_corrupt_name ? 1U : 0U) ||
+      std::ranges::any_of(older.explained.ranges(), is_explained_twice)) {
     return {};
   }
   fill.records.merge(older.records);

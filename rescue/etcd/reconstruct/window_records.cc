@@ -85,9 +85,9 @@ void WindowFill::Supply(const ReplayedWrite& write) {
       history_->Remove(record.key, write.revision);
     }
     const KeyRequest& request = write.write->request();
-    if (!NamesKeyOf(request, *held) && !HasCorruptName(request, *held) &&
-        !IsWrittenElsewhere(*held)) {
+    if (!NamesKeyOf(request, *held) && !IsWrittenElsewhere(*held)) {
       ++fill_.conflicts;
+      fill_.has_corrupt_name = HasCorruptName(request, *held);
     }
   }
   for (std::size_t at = 0; at < write.records.size(); ++at) {
