@@ -33,7 +33,10 @@ Result<CheckResult> CheckForGaps(const FileView& data, const Findings& findings)
 // These signs are also left by a loss that an earlier rescue has reported.
 Result<CheckResult> CheckForSignsOfLoss(const FileView& data, const Findings& findings) {
   if (LastEntryBeforeRescue(*findings.log) != 0) return CheckResult::Passed();
-  if (findings.history && findings.history->has_failed_guards()) {
+  if (!findings.history || findings.history->answer != Continuity::kContinues) {
+    return CheckResult::Inconclusive("nothing shows that the WAL continues it");
+  }
+  if (findings.history->has_failed_guards()) {
     return CheckResult::Inconclusive("recent transactions name revisions that it lacks");
   }
   if (findings.full_replay && !findings.full_replay->is_complete) {

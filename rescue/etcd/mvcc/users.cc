@@ -254,9 +254,12 @@ CheckResult Users::Undo(const KeyRequest& request, const KeyRequest* previous) {
 // authpb.User{name = 1, password = 2, roles = 3}.
 bool Users::AddStoredUser(std::string_view name, ByteView record) {
   std::vector<std::string> roles;
-  if (!ReadMessage(record, "user", Field{3, roles})) return false;
-  if (compat::Contains(roles, kRootName)) administrators.emplace(name);
+  std::string_view own_name;
+  if (!ReadMessage(record, "user", Field{1, own_name}, Field{3, roles})) return false;
   roles_of_user[std::string(name)] = {roles.begin(), roles.end()};
+  // etcd finds a user's permissions by the name in the record.
+  if (own_name != name) return false;
+  if (compat::Contains(roles, kRootName)) administrators.emplace(name);
   return true;
 }
 

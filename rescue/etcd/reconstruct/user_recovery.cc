@@ -46,7 +46,11 @@ struct Accounts {
       if (bucket == kRolesBucket) {
         if (!users.permissions_of_role.contains(name)) users.AddStoredRole(name, record);
       } else if (name == replaces || !users.roles_of_user.contains(name)) {
-        users.AddStoredUser(name, record);
+        // Encode writes the record with the right name.
+        if (!users.AddStoredUser(name, record) && name == kRootName &&
+            users.roles_of_user[name].contains(name)) {
+          users.administrators.insert(name);
+        }
         logins[name] = DecodeLogin(record).value_or(Login());
       }
     }
@@ -161,7 +165,7 @@ Result<StoredAccounts> ReadAccounts(const RootPage& root) {
     if (!bucket.is_intact) stored.corrupt.insert(name);
     stored.buckets.emplace(name, std::move(bucket.records));
   }
-  if (stored.accounts.users.LackRoot()) stored.corrupt.insert(kUsersBucket);
+  if (users.LackRoot() || stored.accounts.users.LackRoot()) stored.corrupt.insert(kUsersBucket);
   return stored;
 }
 

@@ -157,9 +157,9 @@ Status CopyMember(const FileView& data, const etcd::Findings& findings, const Or
   for (const std::string& directory : directories | std::views::reverse) {
     RETURN_IF_ERROR(files.SyncDirectory(directory));
   }
+  RETURN_IF_ERROR(files.SyncDirectory(""));
   RETURN_IF_ERROR(files.Rename(top, place.PathOf(name)));
-  RETURN_IF_ERROR(files.SyncDirectory(place.directory));
-  return files.SyncDirectory("");
+  return files.SyncDirectory(place.directory);
 }
 
 // Removes only what CopyMember makes. What is missing already is no obstacle.
@@ -190,6 +190,7 @@ Status KeepingTime(const OriginalsPlace& place, const std::function<Status()>& c
   ASSIGN_OR_RETURN(const FileStatus before, place.files->Stat(""));
   Status changed = change();
   (void)place.files->SetModified("", before.modified);
+  (void)place.files->SyncDirectory("");
   return changed;
 }
 
