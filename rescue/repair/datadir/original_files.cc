@@ -1,6 +1,5 @@
 #include "rescue/repair/datadir/original_files.h"
 
-#include <fcntl.h>
 #include <unistd.h>
 
 #include <filesystem>
@@ -30,9 +29,23 @@ struct OriginalsPlace {
   std::string PathOf(std::string_view name) const { return JoinPath(directory, name); }
 };
 
-bool MayCreateIn(const RealFileSystem& directory) {
-  const auto descriptor = directory.OpenDescriptor("", O_RDONLY | O_DIRECTORY);
-  return descriptor && ::faccessat(descriptor->get(), ".", W_OK, 0) == 0;
+// Returns the directory above the data, or nullptr if a copy cannot be there on the same volume.
+Result<std::unique_ptr<RealFileSystem>> OpenUsableParent(const Target& target,
+                                                         const std::filesystem::path& data) {
+  if (!data.has_filename()) return nullptr;
+  const std::string above = data.parent_path().string();
+  // A volume is read-only until it is opened for the change.
+  if (target.volume == nullptr && ::access(above.c_str(), R_OK | W_OK | X_OK) != 0) {
+    if (errno == EACCES || errno == EPERM || errno == EROFS) return nullptr;
+    return FailErrno("examine", Printable(above, 4096), errno);
+  }
+  ASSIGN_OR_RETURN(auto parent, target.volume != nullptr
+                                    ? target.volume->OpenAsRoot(CleanPath(above))
+                                    : RealFileSystem::OpenRoot(above));
+  ASSIGN_OR_RETURN(const auto outer, parent->IdentityOf(""));
+  ASSIGN_OR_RETURN(const auto inner, target.places.directory->IdentityOf(""));
+  if (outer.device != inner.device) return nullptr;
+  return parent;
 }
 
 Result<OriginalsPlace> FindOriginalsPlace(const Target& target) {
@@ -40,16 +53,12 @@ Result<OriginalsPlace> FindOriginalsPlace(const Target& target) {
   const std::filesystem::path data =
       target.volume != nullptr ? std::filesystem::path("/" + target.node->layout.data_directory)
                                : std::filesystem::canonical(target.name, error);
-  const std::string above = data.parent_path().string();
-  auto parent = target.volume != nullptr ? target.volume->OpenAsRoot(CleanPath(above))
-                                         : RealFileSystem::OpenRoot(above);
+  if (error) return FailErrno("examine", Printable(target.name, 4096), error.value());
   const std::string suffix(node::kOriginalsSuffix);
-  // A volume is read-only until it is opened for the change.
-  if (parent && data.has_filename() && (target.volume != nullptr || MayCreateIn(**parent)) &&
-      (*parent)->StorageOf("") == target.places.directory->StorageOf("")) {
-    return OriginalsPlace{*std::move(parent), data.filename().string() + suffix,
+  ASSIGN_OR_RETURN(auto parent, OpenUsableParent(target, data));
+  if (parent)
+    return OriginalsPlace{std::move(parent), data.filename().string() + suffix,
                           data.string() + suffix};
-  }
   ASSIGN_OR_RETURN(auto inside, target.places.directory->OpenBelow(""));
   return OriginalsPlace{std::move(inside), suffix, (data / suffix).string()};
 }
@@ -215,7 +224,11 @@ Status PlanOriginal(const Target& target, const etcd::Findings& findings, etcd::
   }
   ASSIGN_OR_RETURN(const OriginalsPlace place, FindOriginalsPlace(target));
   std::uint64_t number = 1;
-  while (place.files->Stat(place.PathOf(std::to_string(number)))) ++number;
+  for (;; ++number) {
+    ASSIGN_OR_RETURN(const bool is_taken,
+                     Exists(*place.files, place.PathOf(std::to_string(number))));
+    if (!is_taken) break;
+  }
   plan.original = std::to_string(number);
   plan.facts.kept.original = Printable(fmt::format("{}/{}", place.path, number), 4096) +
                              (target.volume != nullptr ? " on the volume" : "");
