@@ -85,7 +85,7 @@ Result<bool> DifferOnlyByCompaction(const bolt::Bucket& newest, const DiffRecord
 
 Result<CheckResult> CompareCommits(const bolt::Database& newest, const bolt::Database& previous,
                                    const ReadableFile& file) {
-  const auto not_compared = CheckResult::Inconclusive("its last two commits cannot be compared");
+  auto not_compared = CheckResult::Inconclusive("its last two commits cannot be compared");
   ASSIGN_OR_RETURN(const auto after, newest.FindBucket(AsBytes(kKeyBucket)));
   ASSIGN_OR_RETURN(const auto before, previous.FindBucket(AsBytes(kKeyBucket)));
   if (!after || !before) return not_compared;

@@ -221,7 +221,7 @@ bool Users::Change(const KeyRequest& request) {
 // While authentication is enabled, a request names the revision of the users that its sender had
 // seen, which shows whether it has changed them.
 CheckResult Users::Undo(const KeyRequest& request, const KeyRequest* previous) {
-  const auto guessed = CheckResult::Inconclusive("the earlier users are not known");
+  auto guessed = CheckResult::Inconclusive("the earlier users are not known");
   const std::uint32_t field = request.auth_field;
   const std::uint64_t seen = request.users_revision;
   if (field == kAuthEnableField) {

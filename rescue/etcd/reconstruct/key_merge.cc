@@ -264,7 +264,10 @@ Status KeyMerge::ForEach(std::uint64_t first, std::uint64_t last,
       if (copies.size() > 1) RETURN_IF_ERROR(open.ReadIfDifferent(copies));
       if (auto merged = MergeWithSupplement(copies, database_, compacted_)) {
         if (is_skipped && lowest->main <= compacted_) {
-          const bool is_in_a_tree = merged->is_linked || merged->survived >= compacted_;
+          const bool is_in_a_tree =
+              merged->is_linked || std::ranges::any_of(copies, [&](const OpenLeaf* it) {
+                return it->is_own() && it->leaf->compacted >= compacted_;
+              });
           (is_in_a_tree ? merged->may_be_compacted : merged->is_compacted) = true;
         }
         visit(*merged);
