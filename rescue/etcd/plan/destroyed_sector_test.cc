@@ -104,13 +104,10 @@ TEST_CASE("ADestroyedSectorInTheAppliedPartOfTheWalLosesNothing") {
 // The disk may have dropped other writes too.
 TEST_CASE("AnUnexplainedHoleBesideUnverifiedValuesIsALoss") {
   const ShortWal survivor;
-  // The hole is in the last applied value of several pages, so nothing else confirms that.
-  std::uint64_t middle = 0;
-  for (const raftlog::EntryRef& it : survivor.intact.log->entries) {
-    if (it.index < survivor.intact.ConsistentIndex() && it.data_size > 3 * kTestSector)
-      middle = it.record_offset + it.data_size / 2;
-  }
-  REQUIRE(middle > 0);
+  // The hole is in the write of the largest value, so nothing confirms its later pages.
+  const raftlog::EntryRef* const largest = survivor.intact.log->Find(802);
+  REQUIRE(largest->data_size > kTestSector);
+  const std::uint64_t middle = largest->record_offset + largest->data_size / 2;
   const WithHole data(*survivor.files, survivor.end.path, survivor.SectorOf(middle), false);
   const Findings findings = Inspect(data).value();
   CHECK_FALSE(PlanNewWal(data, findings).facts.loss.none());
