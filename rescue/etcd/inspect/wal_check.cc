@@ -335,7 +335,7 @@ CheckResult CheckUsers(const Backend& backend, std::span<const WalRequest> windo
   }
   Users users = backend.users;
   const CheckResult rewound = RewindUsers(changes, users);
-  // Most changes of roles cannot be taken back, and a scan would not help with that.
+  // Most changes of roles cannot be reverted, and a scan would not help with that.
   return rewound.has_failed() ? rewound : CheckResult::Passed();
 }
 

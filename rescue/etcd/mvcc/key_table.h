@@ -22,7 +22,7 @@ class KeyTable {
     bool operator==(const Fingerprint&) const = default;
   };
 
-  // Makes room for the expected keys at once, but for no more than 4,000,000.
+  // Allocates slots for the expected keys at once, but for no more than 4,000,000.
   explicit KeyTable(std::size_t expected_keys = 0);
   KeyTable(KeyTable&&) = default;
   KeyTable& operator=(KeyTable&&) = default;

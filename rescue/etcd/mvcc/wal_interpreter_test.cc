@@ -134,7 +134,7 @@ TEST_CASE("EarlierUsersFollowFromTheDatabaseAndTheChanges") {
   // The WAL has every change.
   CHECK(Outcomes(WithUsers({writes[0], writes[1], add}),
                  {.rules = RulesAfter(WithUsers({add}), 11)}) == "rw");
-  // It lacks the earlier ones. A new user can be taken back, but a new permission cannot.
+  // It lacks the earlier ones. A new user can be reverted, but a new permission cannot.
   const auto around = [&](const Text& change) {
     return Outcomes(
         {PutOf("b"), writes[0], change, By("app", 9) + PutOf("z"), By("app", 9) + PutOf("b")},
