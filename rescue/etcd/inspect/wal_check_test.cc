@@ -71,8 +71,7 @@ class WalAndDatabase {
     Backend backend;
     backend.compacted = history_.revision();
     backend.consistent_index = log_.last_index();
-    const auto mismatches =
-        CheckAgainstWal(no_files_, log_, database, backend, AlignWith(database)).value().mismatches;
+    const auto mismatches = CheckAgainstWal(log_, database, backend, AlignWith(database)).value();
     return mismatches.empty() ? "" : mismatches.front().reason;
   }
 
