@@ -10,6 +10,7 @@
 #include "rescue/etcd/inspect/wal_check.h"
 #include "rescue/etcd/inspect/wal_continuity.h"
 #include "rescue/etcd/mvcc/backend.h"
+#include "rescue/etcd/mvcc/check_result.h"
 #include "rescue/etcd/mvcc/version_gaps.h"
 #include "rescue/etcd/raftlog/log.h"
 #include "rescue/etcd/raftlog/snap.h"
@@ -58,6 +59,7 @@ struct Recovery {
   DatabaseLoss loss;
   std::optional<SupplementUse> supplement;
   GapRemoval gaps;  // Its edits follow Findings::amends, and the findings do not reflect them.
+  bool has_consecutive_versions = false;  // The audit has read all records, and found no gap.
   std::string zeroed_key;  // An earlier rescue has overwritten a sector of its value with zeros.
 
   bool is_corrupt() const { return !cause.empty() && !is_only_behind; }
@@ -123,7 +125,9 @@ struct Findings {
   std::uint64_t applied_requests = 0;
   // Whether the log continues the backend; absent when either cannot be read.
   std::optional<HistoryVerdict> history;
-  std::vector<Mismatch> mismatches;           // between the two; not in a quick inspection
+  std::vector<Mismatch> mismatches;  // between the two; not in a quick inspection
+  // Whether those comparisons have covered everything, apart from what they have found.
+  CheckResult wal_coverage = CheckResult::Inconclusive("it was not compared with the WAL");
   std::optional<FullReplay> full_replay;      // of a short WAL, if all pages were checked
   std::set<std::string> torn_values;          // their keys (overflow_check.h)
   std::uint64_t confirmed_revisions = 0;      // whose values are the same in the WAL
@@ -163,6 +167,8 @@ struct Findings {
     return recovery.method == Recovery::Method::kPageScan || !recovery.is_lossless() ||
            !mismatches.empty();
   }
+  // Returns 0 if the pages were not checked.
+  std::uint64_t CountRecords() const;
   // Revisions that a replay of the whole WAL finds changed.
   std::uint64_t ChangedRevisions() const { return full_replay ? full_replay->changed : 0; }
   // Cluster version, from the backend, else the newest .snap, else the log; "" when unknown.
@@ -204,6 +210,9 @@ std::string DescribeOlderWal(const Findings& findings);
 // the first one, or an empty string.
 std::string FindCorruptStructure(const Findings& findings);
 std::string FindWrongContent(const Findings& findings);
+
+// Returns true if records are missing between two keys of the key bucket, or the second is a bump.
+bool IsGapBetween(std::uint64_t compacted, ByteView last_key, ByteView next_key);
 
 // Returns true if the database has damage on which etcd exits.
 bool HasFatalDamage(const Findings& findings);

@@ -1,8 +1,10 @@
 #include "rescue/etcd/inspect/wal_check.h"
 
 #include "rescue/etcd/inspect/forced_change.h"
+#include "rescue/etcd/inspect/wal_audit.h"
 #include "rescue/etcd/mvcc/bump.h"
 #include "rescue/etcd/mvcc/key_filter.h"
+#include "rescue/etcd/mvcc/wal_interpreter.h"
 
 namespace rescue::etcd {
 namespace {
@@ -180,10 +182,10 @@ class EndCheck {
       : database_(database), backend_(backend), applied_(applied), unapplied_(unapplied) {}
 
   // The requests after the writer of the newest revision must all have changed nothing.
-  Result<std::string> FindUnappliedWrite(std::size_t count) {
+  Result<CheckResult> CheckLastWrites(std::size_t count) {
     const auto requests = applied_.first(count);
     if (std::ranges::none_of(requests, [](const auto& it) { return it.request.MayWrite(); })) {
-      return std::string();
+      return CheckResult::Passed();
     }
     RETURN_IF_ERROR(LookUpKeys(requests));
     std::set<std::uint64_t> granted_later;
@@ -191,10 +193,14 @@ class EndCheck {
       if (it.request.kind == RequestKind::kLeaseGrant) granted_later.insert(it.request.lease);
       ASSIGN_OR_RETURN(const KeySpace space, KeySpaceFor(it.request, granted_later));
       if (std::ranges::all_of(space.Possible(it.request, 0), &Effect::writes)) {
-        return fmt::format("the write of WAL entry {} is missing", it.entry.index);
+        return CheckResult::Failed(
+            fmt::format("the write of WAL entry {} is missing", it.entry.index));
       }
     }
-    return std::string();
+    if (std::ranges::all_of(states_, [](const auto& it) { return it.second.has_value(); })) {
+      return CheckResult::Passed();
+    }
+    return CheckResult::Inconclusive("the outcome of its last requests is not known");
   }
 
   // An inline bucket is stored in the same page as the consistent index, so it cannot be stale.
@@ -303,25 +309,132 @@ Result<std::string> FindMissingPredecessor(const bolt::Database& database,
   return std::string();
 }
 
-// Returns why the last writes or a lease do not fit the consistent index, or an empty string.
-Result<std::string> FindStaleState(const bolt::Database& database, const Backend& backend,
-                                   const Alignment& alignment, std::size_t under_current_rules) {
+// Checks that the last writes and the leases fit the consistent index.
+Result<CheckResult> CheckEnd(const bolt::Database& database, const Backend& backend,
+                             const Alignment& alignment, std::size_t under_current_rules) {
   EndCheck end(database, backend, alignment.window, alignment.unapplied);
   ASSIGN_OR_RETURN(std::string reason, end.FindStaleLease(under_current_rules));
-  if (!reason.empty() || alignment.revisions.empty()) return reason;
+  if (!reason.empty()) return CheckResult::Failed(std::move(reason));
+  if (alignment.revisions.empty()) return CheckResult::Passed();
   if (const std::uint64_t entry = alignment.FindWriteAhead(); entry != 0) {
-    return fmt::format("it has the write of WAL entry {}, which is not applied yet", entry);
+    return CheckResult::Failed(
+        fmt::format("it has the write of WAL entry {}, which is not applied yet", entry));
   }
   const RevisionRecords& newest = alignment.revisions.front();
-  if (!newest.writer || newest.main < backend.compacted) return reason;
-  return end.FindUnappliedWrite(std::min(under_current_rules, *newest.writer));
+  if (!newest.writer || newest.main < backend.compacted) return CheckResult::Passed();
+  return end.CheckLastWrites(std::min(under_current_rules, *newest.writer));
+}
+
+// A stale page of users lacks the effect of the last change.
+CheckResult CheckUsers(const Backend& backend, std::span<const WalRequest> window,
+                       std::uint64_t after) {
+  std::vector<KeyRequest> changes;
+  for (const WalRequest& it : window | std::views::reverse) {
+    if (it.entry.index > after && ChangesUsers(it.request.auth_field))
+      changes.push_back(it.request);
+  }
+  Users users = backend.users;
+  const CheckResult rewound = RewindUsers(changes, users);
+  // Most changes of roles cannot be reverted, and a scan would not help with that.
+  return rewound.has_failed() ? rewound : CheckResult::Passed();
+}
+
+// Returns true if a record without a writer nearly fits a request between the writers of its
+// neighbours. Unlike a mismatch, this also holds before a rescue, and before a gap in the WAL.
+bool HasChangedRecord(std::span<const WalRequest> window,
+                      std::span<const RevisionRecords> revisions) {
+  constexpr std::size_t kNearbyRequests = 8;
+  for (std::size_t i = 0; i < revisions.size(); ++i) {
+    const auto newer = i > 0 ? revisions[i - 1].writer : std::nullopt;
+    const auto older = i + 1 < revisions.size() ? revisions[i + 1].writer : std::nullopt;
+    if (revisions[i].writer || (!newer && !older)) continue;
+    const std::size_t first = newer ? *newer + 1 : *older - std::min(*older, kNearbyRequests);
+    const std::size_t end = older.value_or(std::min(window.size(), first + kNearbyRequests));
+    for (std::size_t at = first; at < end; ++at) {
+      const KeyRequest& request = window[at].request;
+      if (HasCorruptName(request, revisions[i]) ||
+          (newer && older && IsNearMiss(request, revisions[i]))) {
+        return true;
+      }
+    }
+  }
+  return false;
+}
+
+// A snapshot from the leader leaves a gap in the WAL, and most writes before it are still valid.
+Result<CheckResult> CheckForChangedRecords(const FileView& data, const raftlog::Log& log,
+                                           const Alignment& alignment) {
+  bool has_changed = HasChangedRecord(alignment.window, alignment.revisions);
+  if (!has_changed && !log.entries_before_gap.empty()) {
+    raftlog::Log earlier = log;
+    earlier.entries = std::move(earlier.entries_before_gap);
+    ASSIGN_OR_RETURN(const auto window,
+                     ReadWalWindow(data, earlier, earlier.entries.back().index, kFullComparison));
+    std::vector<RevisionRecords> older;
+    for (const RevisionRecords& it : alignment.revisions) {
+      if (!it.is_anchor) older.push_back({it.main, it.records, {}});
+    }
+    MatchRevisions(window, older);
+    has_changed = HasChangedRecord(window, older);
+  }
+  return has_changed ? CheckResult::Inconclusive("an old record differs from its write in the WAL")
+                     : CheckResult::Passed();
+}
+
+// Returns true if the requests on both sides of the entry have written consecutive revisions.
+bool IsBetweenNeighbours(const Alignment& alignment, std::uint64_t entry) {
+  const auto entry_of = [&](const RevisionRecords& it) {
+    return alignment.window[*it.writer].entry.index;
+  };
+  return std::ranges::adjacent_find(alignment.revisions, [&](const auto& newer, const auto& older) {
+           return newer.writer && older.writer && newer.main == older.main + 1 &&
+                  entry_of(older) < entry && entry < entry_of(newer);
+         }) != alignment.revisions.end();
+}
+
+// Audits the newest revisions against the window. Only the audit of the whole database (audit.h)
+// states a loss, so this never fails.
+Result<CheckResult> AuditWindow(const FileView& data, const raftlog::Log& log,
+                                const Backend& backend, const Alignment& alignment) {
+  std::uint64_t after = LastEntryBeforeAudit(log);
+  const auto oldest =
+      std::ranges::find_if(alignment.revisions | std::views::reverse, &RevisionRecords::is_anchor);
+  if (!alignment.has_all_revisions && oldest != alignment.revisions.rend()) {
+    after = std::max(after, alignment.window[*oldest->writer].entry.index);
+  }
+  if (alignment.window.empty() || alignment.window.front().entry.index <= after) {
+    return CheckResult::Passed();
+  }
+  after = std::max(after, alignment.window.back().entry.index - 1);
+  WalAudit audit(backend, alignment.has_all_revisions);
+  for (const RevisionRecords& revision : alignment.revisions | std::views::reverse) {
+    for (const HeldRecord& it : revision.records | std::views::reverse) {
+      audit.AddRecord(it.key, revision.main, it.state);
+    }
+  }
+  RETURN_IF_ERROR(audit.EndRecords());
+  ASSIGN_OR_RETURN(Admission admission, Admission::After(data, log, after, RulesOf(backend)));
+  for (const WalRequest& it : alignment.window | std::views::reverse) {
+    if (it.entry.index <= after) continue;
+    audit.Follow(it.entry.index, it.request, admission.Admits(it.request));
+    admission.Follow(it.request);
+  }
+  for (const RevisionRecords& revision : alignment.revisions) {
+    for (const HeldRecord& it : revision.records) audit.CheckLiveKey(it.key);
+  }
+  for (const auto& [key, write] : audit.Finish()) {
+    if (!write.is_certain && IsBetweenNeighbours(alignment, write.entry)) continue;
+    return CheckResult::Inconclusive(
+        fmt::format("it may lack the write of WAL entry {}", write.entry));
+  }
+  return CheckResult::Passed();
 }
 
 }  // namespace
 
-Result<std::vector<Mismatch>> CheckAgainstWal(const raftlog::Log& log,
-                                              const bolt::Database& database,
-                                              const Backend& backend, const Alignment& alignment) {
+Result<WalComparison> CheckAgainstWal(const FileView& data, const raftlog::Log& log,
+                                      const bolt::Database& database, const Backend& backend,
+                                      const Alignment& alignment) {
   // Of a database that is ahead of the WAL, only the part up to the WAL's end can be compared.
   const bool is_ahead = log.Find(backend.consistent_index) == nullptr;
   const auto first = is_ahead
@@ -332,19 +445,31 @@ Result<std::vector<Mismatch>> CheckAgainstWal(const raftlog::Log& log,
       !backend.alarms.empty() || std::ranges::any_of(alignment.unapplied, ChangesRules);
   const RevisionContext context{log, backend.compacted, LastEntryBeforeRescue(log),
                                 is_ahead || has_alarm || backend.users.are_in_force};
-  std::vector<Mismatch> mismatches =
-      MismatchFinder(alignment.window, {first, alignment.revisions.end()}, context).Run();
-  const std::size_t current =
-      has_alarm ? 0 : CountUnderCurrentRules(alignment.window, context.rescued_at);
-  ASSIGN_OR_RETURN(std::string reason, is_ahead
-                                           ? std::string()
-                                           : FindStaleState(database, backend, alignment, current));
-  if (reason.empty()) {
-    ASSIGN_OR_RETURN(reason, FindMissingPredecessor(database, alignment, context));
+  WalComparison result{
+      MismatchFinder(alignment.window, {first, alignment.revisions.end()}, context).Run()};
+  CheckResult others = CheckResult::Passed();
+  if (!is_ahead) {
+    const std::size_t current =
+        has_alarm ? 0 : CountUnderCurrentRules(alignment.window, context.rescued_at);
+    ASSIGN_OR_RETURN(others, CheckEnd(database, backend, alignment, current));
+    if (!has_alarm) others.Add(CheckUsers(backend, alignment.window, context.rescued_at));
+    ASSIGN_OR_RETURN(CheckResult audited, AuditWindow(data, log, backend, alignment));
+    others.Add(std::move(audited));
   }
-  // The same write may be among the other mismatches.
-  if (!reason.empty()) mismatches.push_back({mismatches.empty() ? 1U : 0U, std::move(reason)});
-  return mismatches;
+  ASSIGN_OR_RETURN(std::string reason, FindMissingPredecessor(database, alignment, context));
+  if (!reason.empty()) others.Add(CheckResult::Failed(std::move(reason)));
+  ASSIGN_OR_RETURN(CheckResult old_records, CheckForChangedRecords(data, log, alignment));
+  others.Add(std::move(old_records));
+  if (alignment.has_corrupt_pages) {
+    others.Add(CheckResult::Inconclusive("some of its newest pages are corrupt"));
+  }
+  if (others.has_failed()) {
+    // The same write may be among the other mismatches.
+    result.mismatches.push_back({result.mismatches.empty() ? 1U : 0U, others.reason()});
+  } else {
+    result.coverage = std::move(others);
+  }
+  return result;
 }
 
 }  // namespace rescue::etcd

@@ -71,7 +71,8 @@ class WalAndDatabase {
     Backend backend;
     backend.compacted = history_.revision();
     backend.consistent_index = log_.last_index();
-    const auto mismatches = CheckAgainstWal(log_, database, backend, AlignWith(database)).value();
+    const auto mismatches =
+        CheckAgainstWal(no_files_, log_, database, backend, AlignWith(database)).value().mismatches;
     return mismatches.empty() ? "" : mismatches.front().reason;
   }
 

@@ -22,7 +22,10 @@ class KeyTable {
     bool operator==(const Fingerprint&) const = default;
   };
 
-  KeyTable();
+  // Allocates slots for the expected keys at once, but for no more than 4,000,000.
+  explicit KeyTable(std::size_t expected_keys = 0);
+  KeyTable(KeyTable&&) = default;
+  KeyTable& operator=(KeyTable&&) = default;
 
   // Lookups in a large table are several times faster if they are grouped by shard, and if Prefetch
   // is called some lookups ahead.
@@ -36,7 +39,8 @@ class KeyTable {
   std::uint64_t* At(const Fingerprint& fingerprint);
   std::uint64_t* At(ByteView key) { return At(FingerprintOf(key)); }
   // Returns nullptr for a key that is not in the table.
-  std::uint64_t* Find(ByteView key);
+  std::uint64_t* Find(const Fingerprint& fingerprint);
+  std::uint64_t* Find(ByteView key) { return Find(FingerprintOf(key)); }
   // Removes the key and returns its number, or kNone if it was not there.
   std::uint64_t Take(const Fingerprint& fingerprint);
   std::uint64_t Take(ByteView key) { return Take(FingerprintOf(key)); }
@@ -54,7 +58,8 @@ class KeyTable {
   // A hash table with linear probing. Shards grow separately, so that growing never needs a second
   // copy of the whole table.
   struct Shard {
-    std::vector<Slot> slots = std::vector<Slot>(4);
+    std::vector<Slot> own_slots = std::vector<Slot>(4);
+    std::span<Slot> slots = own_slots;  // or a part of `reserved_`
     std::size_t used = 0;
 
     std::size_t HomeOf(const Fingerprint& key) const;
@@ -67,6 +72,7 @@ class KeyTable {
   Shard& ShardOf(const Fingerprint& key) { return shards_[ShardNumberOf(key)]; }
 
   std::array<std::uint64_t, 4> seeds_{};
+  std::vector<Slot> reserved_;
   std::vector<Shard> shards_ = std::vector<Shard>(kShards);
   std::size_t size_ = 0;
 };

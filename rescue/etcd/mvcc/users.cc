@@ -5,7 +5,6 @@
 namespace rescue::etcd {
 namespace {
 
-constexpr std::string_view kRootName = "root";  // the name of a user and of a role
 constexpr std::string_view kOpenEnd("\0", 1);
 
 // authpb.Permission{permType = 1, key = 2, range_end = 3}.
@@ -130,6 +129,54 @@ bool HasValidRange(const Permission& permission) {
           permission.key < permission.range_end);
 }
 
+// Every request has the name of its user or role in field 1. Field 2 is a role, a permission or the
+// key of a permission, and field 3 the end of that permission's range.
+struct UserChange {
+  std::string name;
+  std::string role;
+  Permission permission;
+};
+
+std::optional<UserChange> DecodeUserChange(const KeyRequest& request) {
+  UserChange change;
+  if (!ReadMessage(request.auth_message, "user", Field{1, change.name}, Field{2, change.role},
+                   Field{3, change.permission.range_end})) {
+    return std::nullopt;
+  }
+  change.permission.key = change.role;
+  if (request.auth_field != kRoleGrantPermissionField) return change;
+  const auto granted = DecodePermission(AsBytes(change.role));
+  if (!granted || !HasValidRange(*granted)) return std::nullopt;
+  change.permission = *granted;
+  return change;
+}
+
+// Returns whether that has changed the users.
+bool ApplyUserChange(Users& users, std::uint32_t field, const UserChange& change) {
+  const bool has_changed = field < kRoleAddField
+                               ? ChangeUser(users, field, change.name, change.role)
+                               : ChangeRole(users, field, change.name, change.permission);
+  if (field == kUserDeleteField) users.without_roles.erase(change.name);
+  users.administrators.clear();
+  for (const auto& [user, roles] : users.roles_of_user) {
+    if (roles.contains(std::string(kRootName))) users.administrators.insert(user);
+  }
+  return has_changed;
+}
+
+// Each of these requests takes back the other one of its pair. A new password is its own opposite.
+std::uint32_t OppositeOf(std::uint32_t field) {
+  constexpr std::pair<std::uint32_t, std::uint32_t> kPairs[] = {
+      {kUserAddField, kUserDeleteField},
+      {kUserGrantRoleField, kUserRevokeRoleField},
+      {kRoleAddField, kRoleDeleteField},
+      {kRoleGrantPermissionField, kRoleRevokePermissionField}};
+  for (const auto& [adds, removes] : kPairs) {
+    if (field == adds || field == removes) return adds + removes - field;
+  }
+  return field;
+}
+
 }  // namespace
 
 bool ChangesUsers(std::uint32_t field) {
@@ -149,15 +196,13 @@ bool ChangesUsers(std::uint32_t field) {
 
 Fact Users::Permit(const KeyRequest& request) const {
   if (administrators.contains(request.user)) return Fact::Yes();
-  if (!is_complete) return Fact::Unknown();
+  if (!is_complete || without_roles.contains(request.user)) return Fact::Unknown();
   if (request.kind == RequestKind::kLeaseRevoke) return Fact::Yes();
   const PermissionCheck check(*this, request.user);
   if (check.Allows(request.operation, /*is_strict=*/true)) return Fact::Yes();
   return check.Allows(request.operation, /*is_strict=*/false) ? Fact::Unknown() : Fact::No();
 }
 
-// Every request has the name of its user or role in field 1. Field 2 is a role, a permission or the
-// key of a permission, and field 3 the end of that permission's range.
 bool Users::Change(const KeyRequest& request) {
   const std::uint32_t field = request.auth_field;
   if (field == kAuthEnableField) {
@@ -168,34 +213,53 @@ bool Users::Change(const KeyRequest& request) {
     if (std::exchange(are_in_force, false)) ++revision;
     return true;
   }
-  std::string name;
-  std::string second;
-  std::string third;
-  if (!ReadMessage(request.auth_message, "user", Field{1, name}, Field{2, second},
-                   Field{3, third})) {
-    return false;
+  const auto change = DecodeUserChange(request);
+  if (change && ApplyUserChange(*this, field, *change)) ++revision;
+  return change.has_value();
+}
+
+// While authentication is enabled, a request names the revision of the users that its sender had
+// seen, which shows whether it has changed them.
+CheckResult Users::Undo(const KeyRequest& request, const KeyRequest* previous) {
+  auto guessed = CheckResult::Inconclusive("the earlier users are not known");
+  const std::uint32_t field = request.auth_field;
+  const std::uint64_t seen = request.users_revision;
+  if (field == kAuthEnableField) {
+    if (seen == 0) are_in_force = false;
+    return seen == 0 ? CheckResult::Passed() : guessed;
   }
-  std::optional permission = Permission{.key = second, .range_end = third};
-  if (field == kRoleGrantPermissionField) {
-    permission = DecodePermission(AsBytes(second));
-    if (!permission || !HasValidRange(*permission)) return false;
+  if (seen >= revision || (seen == 0 && are_in_force)) return CheckResult::Passed();
+  if (field == kAuthDisableField) {
+    if (seen != 0 && !std::exchange(are_in_force, true)) --revision;
+    return seen == 0 || seen == revision ? CheckResult::Passed() : guessed;
   }
-  const bool has_changed = field < kRoleAddField ? ChangeUser(*this, field, name, second)
-                                                 : ChangeRole(*this, field, name, *permission);
-  if (has_changed) ++revision;
-  administrators.clear();
-  for (const auto& [user, roles] : roles_of_user) {
-    if (roles.contains(std::string(kRootName))) administrators.insert(user);
+  const auto change = DecodeUserChange(request);
+  if (!change) return guessed;
+  const bool is_only_cause =
+      seen + 1 == revision && (previous == nullptr || previous->users_revision < seen);
+  if (!ApplyUserChange(*this, OppositeOf(field), *change)) {
+    if (!are_in_force) return CheckResult::Passed();
+    const bool must_have_effect = is_only_cause && is_complete && field < kRoleAddField &&
+                                  previous != nullptr && !without_roles.contains(change->name);
+    if (!must_have_effect) return guessed;
+    return CheckResult::Failed("the users lack a change that is in the WAL");
   }
-  return true;
+  --revision;
+  if (field == kUserDeleteField) without_roles.insert(change->name);
+  // A request does not say which permissions it has replaced or removed.
+  const bool is_exact = seen == revision && field <= kRoleAddField;
+  return is_exact || (!are_in_force && field != kRoleDeleteField) ? CheckResult::Passed() : guessed;
 }
 
 // authpb.User{name = 1, password = 2, roles = 3}.
 bool Users::AddStoredUser(std::string_view name, ByteView record) {
   std::vector<std::string> roles;
-  if (!ReadMessage(record, "user", Field{3, roles})) return false;
-  if (compat::Contains(roles, kRootName)) administrators.emplace(name);
+  std::string_view own_name;
+  if (!ReadMessage(record, "user", Field{1, own_name}, Field{3, roles})) return false;
   roles_of_user[std::string(name)] = {roles.begin(), roles.end()};
+  // etcd finds a user's permissions by the name in the record.
+  if (own_name != name) return false;
+  if (compat::Contains(roles, kRootName)) administrators.emplace(name);
   return true;
 }
 

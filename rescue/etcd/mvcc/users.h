@@ -4,6 +4,7 @@
 #pragma once
 
 #include "rescue/common/base/fact.h"
+#include "rescue/etcd/mvcc/check_result.h"
 #include "rescue/etcd/mvcc/key_request.h"
 
 namespace rescue::etcd {
@@ -21,6 +22,8 @@ enum AuthField : std::uint32_t {
   kRoleGrantPermissionField = 1203,
   kRoleRevokePermissionField = 1204,
 };
+
+inline constexpr std::string_view kRootName = "root";  // the name of a user and of a role
 
 // Returns false for a login or a query, and for a field that is not about authentication.
 bool ChangesUsers(std::uint32_t field);
@@ -41,9 +44,15 @@ struct Users {
   std::map<std::string, std::vector<Permission>, std::less<>> permissions_of_role = {};
   bool is_complete = false;  // the two maps have every user and role
 
+  // Users that Undo has brought back. Their roles are not known.
+  std::set<std::string, std::less<>> without_roles = {};
+
   bool operator==(const Users&) const = default;
 
   static Users OfNewCluster() { return {.revision = 1, .administrators = {}, .is_complete = true}; }
+
+  // etcd never lets that happen, because nobody could then manage it.
+  bool LackRoot() const { return are_in_force && !administrators.contains(kRootName); }
 
   // Returns whether an administrator sent the request while exactly these users existed.
   bool SurelyAllow(const KeyRequest& request) const {
@@ -57,6 +66,10 @@ struct Users {
 
   // Carries out an administrator's request. Returns false if its effect cannot be determined.
   bool Change(const KeyRequest& request);
+
+  // Takes back the last request that may have changed them; `previous` is the one before it, or
+  // null. Inconclusive: the earlier state is only a guess. Failed: they lack the request's effect.
+  CheckResult Undo(const KeyRequest& request, const KeyRequest* previous);
 
   // These add a record of the buckets authUsers and authRoles, or return false if it is corrupt.
   bool AddStoredUser(std::string_view name, ByteView record);

@@ -15,7 +15,8 @@ struct KnownState {
 class KeyHistory {
  public:
   // Follows the keys that the requests name, those in their ranges, and those of revoked leases.
-  explicit KeyHistory(std::span<const WalRequest> requests);
+  // The requests are ordered newest first.
+  explicit KeyHistory(std::span<const KeyRequest* const> requests);
 
   bool Follows(std::string_view key, std::uint64_t lease) const;
 

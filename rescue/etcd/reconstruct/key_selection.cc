@@ -276,7 +276,8 @@ class KeySelector {
 
   // Returns true if the WAL shows every write between the record and the compaction.
   bool IsFollowedByWal(const MergedRecord& it) const {
-    const std::uint64_t since = std::max(it.record.revision.main, it.survived);
+    const std::uint64_t since =
+        std::max(it.record.revision.main, it.may_be_compacted ? 0 : it.survived);
     return fill_.explained.ContainsAll(since + 1, compacted());
   }
 

@@ -58,7 +58,7 @@ class LeafLinker {
       for (std::size_t i = 1; i < branch.children.size(); ++i) {
         const Revision& next = branch.children[i].first;
         KeyLeaf* const leaf = FindFittingLeaf(scan_, branch.children[i - 1], next);
-        if (leaf != nullptr) leaf->until = std::max(leaf->until, next);
+        if (leaf != nullptr) ExtendTo(next, *leaf);
       }
     }
   }
@@ -75,20 +75,24 @@ class LeafLinker {
       ++leaves;
       leaf.compacted = std::max(leaf.compacted, tree.finished);
       // After the last leaf of a branch, this also relies on the branch being up to date.
-      if (until != kAfterAllWrites && !MayHideLeaves(leaf.until, until)) {
-        leaf.until = std::max(leaf.until, until);
-      }
+      if (until != kAfterAllWrites && !MayHideLeaves(leaf.until, until)) ExtendTo(until, leaf);
     });
     constexpr std::size_t kMaxShrinking = 4;
     if (CountBetween(firsts_, kFirstWrite, root->first) <= kMaxShrinking * leaves &&
-        CountBetween(sparse_firsts_, kFirstWrite, root->first) < 2) {
+        CountBetween(sparse_firsts_, kFirstWrite, root->first) < 2 &&
+        CountBetween(linked_firsts_, kFirstWrite, root->first) == 0) {
       file_.first_kept = std::max(file_.first_kept, root->first);
     }
   }
 
   void MarkOpenedTree(std::uint64_t root_page) {
     const auto root = RootOfTree(scan_, root_page);
-    if (root) ForEachLeaf(*root, [](KeyLeaf& leaf, const Revision&) { leaf.is_linked = true; });
+    if (!root) return;
+    ForEachLeaf(*root, [this](KeyLeaf& leaf, const Revision&) {
+      leaf.is_linked = true;
+      linked_firsts_.push_back(leaf.first);
+    });
+    std::ranges::sort(linked_firsts_);
   }
 
   // If etcd has started from a stale tree, it has gone on at the compacted revision. The jump that
@@ -111,6 +115,11 @@ class LeafLinker {
     if (until <= first) return 0;
     return static_cast<std::size_t>(std::ranges::lower_bound(sorted, until) -
                                     std::ranges::lower_bound(sorted, first));
+  }
+
+  void ExtendTo(const Revision& until, KeyLeaf& leaf) const {
+    if (CountBetween(linked_firsts_, NextAfter(leaf.last), until) > 0) return;
+    leaf.until = std::max(leaf.until, until);
   }
 
   // The history that a compaction frees is in dense leaves. Sparse ones have survived a compaction,
@@ -157,6 +166,7 @@ class LeafLinker {
   PageScan& scan_;
   std::vector<Revision> firsts_;  // of the whole leaves, ascending
   std::vector<Revision> sparse_firsts_;
+  std::vector<Revision> linked_firsts_;
 };
 
 class CoverageMeter {
@@ -207,6 +217,7 @@ class CoverageMeter {
   }
 
   Status AddLeafSpans(const ScannedFile& file, const KeyLeaf& leaf) {
+    if (leaf.pages > 1) coverage_.overflowing.Add(leaf.first.main, leaf.last.main);
     if (leaf.has_suspects) coverage_.suspect.Add(leaf.first.main, leaf.last.main);
     if (leaf.is_gapless && (leaf.is_dense() || leaf.after_skip < uncompacted_.main)) {
       const Revision end =
@@ -284,8 +295,8 @@ class CoverageMeter {
 
 void LinkLeaves(ScannedFile& file, std::span<const KeyTree> trees, std::uint64_t opened) {
   LeafLinker linker(file);
-  linker.LinkNeighbours();
   linker.MarkOpenedTree(opened);
+  linker.LinkNeighbours();
   for (const KeyTree& tree : trees) linker.LinkTree(tree);
   for (const KeyTree& tree : trees) {
     linker.DistrustJumpsTo(tree.finished + 1);

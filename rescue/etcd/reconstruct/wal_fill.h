@@ -59,6 +59,7 @@ struct WalFill {
   // Revisions that the WAL confirms, and revisions of the pages that no request has written.
   std::uint64_t agreements = 0;
   std::uint64_t conflicts = 0;
+  bool has_corrupt_name = false;  // That is all that the last conflict consists of.
   // etcd has run without some writes, and has given their revisions to later ones.
   bool has_reused_revisions = false;
 

@@ -42,6 +42,7 @@ class WindowFill {
   // The sender of a guarded write has seen the revision that it names.
   void NoteLostRevisions();
   std::optional<WalPosition> OldestAnchor() const;
+  bool HasAnchorAt(std::uint64_t revision) const;
   std::vector<WalRequest> TakeOtherRequests();
 
  private:
@@ -57,6 +58,8 @@ class WindowFill {
   bool StartsNewCluster() const;
   std::uint64_t RunEndAt(std::uint64_t index) const;
   Status ListWrites();
+  bool IsWholeOnPages(const PendingWrite& write) const;
+  void SelectWritesToReplay();
   Status ReadHistory();
 
   // window_segments.cc

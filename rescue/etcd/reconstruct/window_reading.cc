@@ -58,8 +58,7 @@ Status WindowFill::AlignUpTo(std::uint64_t highest) {
         {it.record.revision, std::string(AsText(it.record.key)), it.state()});
   }));
   std::ranges::reverse(revisions_);
-  MatchRevisions(window_, revisions_);
-  anchors_ = FindAnchors(window_, revisions_);
+  anchors_ = FindAnchors(window_, revisions_, MatchRevisions(window_, revisions_));
   for (const Anchor& anchor : anchors_) {
     timeline_.AddWrite(window_[anchor.position].entry.index, anchor.revision);
   }
@@ -74,6 +73,10 @@ std::optional<WalPosition> WindowFill::OldestAnchor() const {
   if (anchors_.empty()) return std::nullopt;
   const Anchor& anchor = anchors_.front();
   return WalPosition{.index = window_[anchor.position].entry.index, .revision = anchor.revision};
+}
+
+bool WindowFill::HasAnchorAt(std::uint64_t revision) const {
+  return compat::Contains(anchors_, revision, &Anchor::revision);
 }
 
 std::vector<WalRequest> WindowFill::TakeOtherRequests() {
@@ -130,9 +133,41 @@ Status WindowFill::ListWrites() {
   return {};
 }
 
+// Returns true if the pages have a record for each key that the request names.
+bool WindowFill::IsWholeOnPages(const PendingWrite& write) const {
+  const RevisionRecords* const held = FindRevision(revisions_, write.anchor);
+  if (held == nullptr || !held->is_anchor || &window_[*held->writer] != write.logged ||
+      held->main <= sources_.pages.compacted() || fill_.holes.Contains(held->main)) {
+    return false;
+  }
+  std::size_t count = 0;
+  const bool has_range = AnyWrite(write.request(), [&](const Operation& it) {
+    ++count;
+    return !it.range_end.empty();
+  });
+  return !has_range && count == held->records.size() &&
+         count == held->records.back().revision.sub + 1;
+}
+
+// Most writes are whole on the pages, directly after another such write.
+void WindowFill::SelectWritesToReplay() {
+  bool follows_whole = !position_;
+  for (std::size_t i = 0; i < writes_.size(); ++i) {
+    PendingWrite& write = writes_[i];
+    const bool is_whole = IsWholeOnPages(write);
+    const bool is_next = i == 0 || (writes_[i - 1].anchor + 1 == write.anchor &&
+                                    writes_[i - 1].run_end == write.run_end);
+    write.needs_replay = !(std::exchange(follows_whole, is_whole) && is_whole && is_next);
+  }
+}
+
 Status WindowFill::ReadHistory() {
-  history_.emplace(window_);
-  if (writes_.empty()) return {};
+  std::vector<const KeyRequest*> requests;
+  for (const PendingWrite& write : writes_ | std::views::reverse) {
+    if (write.needs_replay) requests.push_back(&write.request());
+  }
+  history_.emplace(requests);
+  if (requests.empty()) return {};
   const std::uint64_t last = revisions_.empty() ? first_revision_ : revisions_.front().main;
   return sources_.pages.ForEach(0, last, [&](const MergedRecord& it) {
     const std::string_view key = AsText(it.record.key);

@@ -84,11 +84,19 @@ void WindowFill::Supply(const ReplayedWrite& write) {
       fill_.records[record.revision] = {};
       history_->Remove(record.key, write.revision);
     }
-    if (!NamesKeyOf(write.write->request(), *held) && !IsWrittenElsewhere(*held)) ++fill_.conflicts;
+    const KeyRequest& request = write.write->request();
+    if (!NamesKeyOf(request, *held) && !IsWrittenElsewhere(*held)) {
+      ++fill_.conflicts;
+      fill_.has_corrupt_name = HasCorruptName(request, *held);
+    }
   }
   for (std::size_t at = 0; at < write.records.size(); ++at) {
     const WrittenRecord& record = write.records[at];
-    history_->Add(record.key, {write.revision, record.state, record.is_exact});
+    const bool was_removed =
+        is_on_pages[at] ? history_->At(record.key, write.revision).is_compacted
+                        : held == nullptr && write.revision <= sources_.pages.compacted() &&
+                              !sources_.coverage.holes.Contains(write.revision);
+    history_->Add(record.key, {write.revision, record.state, record.is_exact, was_removed});
     if (is_on_pages[at]) continue;
     if (!record.deletes() && !record.value) {
       fill_.doubts.push_back({record.key, write.revision, Harm::kLost});
