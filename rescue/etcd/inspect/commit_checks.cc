@@ -71,6 +71,7 @@ Result<CheckResult> CheckCommit(const FileView& data, Findings& findings) {
   if (!findings.log) return CheckResult::Passed();
   if (MayHaveNewerPages(findings)) return CheckResult::Inconclusive("the WAL does not reach it");
   if (!findings.wal_coverage.has_passed()) return findings.wal_coverage;
+  if (HasManyPaddedValues(findings)) return CheckResult::Inconclusive("many values end in zeros");
   auto signs = CheckForSignsOfLoss(files, findings);
   if (signs || signs.error().kind != ErrorKind::kDataDamaged) return signs;
   return CheckResult::Inconclusive(signs.error().message);

@@ -11,6 +11,7 @@
 #include "rescue/etcd/bolt/new_root.h"
 #include "rescue/etcd/bolt/page.h"
 #include "rescue/etcd/inspect/audit.h"
+#include "rescue/etcd/inspect/commit_checks.h"
 #include "rescue/etcd/inspect/diagnosis.h"
 #include "rescue/etcd/mvcc/history_testing.h"
 #include "rescue/etcd/plan/plan.h"
@@ -226,6 +227,14 @@ TEST_CASE("AnIntactDatabaseIsNotRecovered") {
   CHECK(findings.recovery.method == Recovery::Method::kNone);
   CHECK(findings.recovery.cause.empty());
   CHECK(findings.amends.empty());
+}
+
+TEST_CASE("ManyValuesThatEndInZerosAreLeftToThePageScan") {
+  const TwoCommits member("3516-leader");
+  Findings findings = Inspect(*member.files).value();
+  CHECK(CheckCommit(*member.files, findings).value().has_passed());
+  findings.check->odd_overflows.assign(65, member.KeyLeaves(member.newest).front());
+  CHECK(CheckCommit(*member.files, findings).value().is_inconclusive());
 }
 
 TEST_CASE("ALossNeedsConsentAndIsSummarizedAsWritesAndKeys") {
