@@ -121,11 +121,12 @@ class Record(NamedTuple):
 def _checked_record(raw, crc):
     record = parse(raw)
     kind, data = one(record, 1), one(record, 3, b"")
-    if kind != CRC and crc32c(crc, data) != one(record, 2):
+    checksum = one(record, 2) % 2**32  # etcd ignores the higher bits of the varint.
+    if kind != CRC and crc32c(crc, data) != checksum:
         raise Unreadable("a WAL record has a wrong checksum")
     body = parse(data) if kind in (ENTRY, HARD_STATE, SNAPSHOT) else {}
     request = one(body, 4, b"") if kind == ENTRY and one(body, 1) == 0 else b""
-    return kind, one(body, 1 if kind == SNAPSHOT else 3), request, one(record, 2)
+    return kind, one(body, 1 if kind == SNAPSHOT else 3), request, checksum
 
 
 def checked_records(data):
