@@ -161,8 +161,9 @@ Status MemberKeyReader::ReplayTail() {
     space.Take(grant, {});
   }
   before_.MoveInto(space);
-  ASSIGN_OR_RETURN(space.admission(), Admission::After(data_, *findings_.log,
-                                                       backend.consistent_index, RulesOf(backend)));
+  StoredRules rules = RulesOf(backend);
+  std::ranges::copy(findings_.AlarmsClearedAhead(), std::back_inserter(rules.alarms));
+  space.admission() = Admission(rules);
   return Replay(std::move(space), backend.consistent_index);
 }
 

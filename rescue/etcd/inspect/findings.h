@@ -188,6 +188,9 @@ struct Findings {
   std::uint64_t CommitIndex() const;
   // The first request that sets an alarm which is not set yet; nullptr: none does.
   const AlarmAt* NextAlarm() const;
+  // Returns the alarms that were set at the consistent index, but are gone from the database. etcd
+  // 3.4 stores the end of an alarm without advancing that index.
+  std::vector<Alarm> AlarmsClearedAhead() const;
   // The newest log entry from which on this member, or one before it, led alone because the others were
   // removed by force; 0: none. Revisions may have been raised there.
   std::uint64_t LedAloneFrom() const;

@@ -396,6 +396,18 @@ const AlarmAt* Findings::NextAlarm() const {
   return next == alarm_requests.end() ? nullptr : &*next;
 }
 
+std::vector<Alarm> Findings::AlarmsClearedAhead() const {
+  if (MinorVersion() != 3004) return {};
+  std::vector<Alarm> cleared = applied_alarms;
+  std::erase_if(cleared, [&](const Alarm& alarm) {
+    return compat::Contains(backend->alarms, alarm) ||
+           std::ranges::none_of(alarm_requests, [&](const AlarmAt& at) {
+             return at.request.deactivate && at.request.alarm == alarm;
+           });
+  });
+  return cleared;
+}
+
 std::uint64_t Findings::LedAloneFrom() const {
   std::uint64_t from = 0;
   for (const ConfChangeAt& at : conf_changes) {
