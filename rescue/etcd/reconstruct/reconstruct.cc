@@ -39,6 +39,13 @@ std::uint64_t FindCurrentKeyRoot(const ScannedFile& file) {
   return keys && *keys ? (*keys)->root_page() : 0;
 }
 
+void DropPagesEndingBetween(std::uint64_t after, std::uint64_t before, PageScan& scan) {
+  const auto is_between = [&](const Revision& it) { return after < it.main && it.main < before; };
+  std::erase_if(scan.leaves, [&](const KeyLeaf& it) { return is_between(it.last); });
+  std::erase_if(scan.branches,
+                [&](const KeyBranch& it) { return is_between(it.children.back().first); });
+}
+
 class Reconstructor {
  public:
   explicit Reconstructor(const DamagedMember& member) : member_(member) {}
@@ -115,6 +122,7 @@ class Reconstructor {
     file.is_tree_trusted = is_database && member_.is_tree_trusted;
     const std::uint64_t limit =
         file.is_tree_trusted ? DropUncommittedBump(file.scan) : kLargestRevision;
+    if (file.is_tree_trusted) RETURN_IF_ERROR(DropCommitBeforeBump(file));
     ASSIGN_OR_RETURN(auto roots, ReadRootPages(file));
     std::erase_if(roots, [&](const RootPage& root) {
       return IsOfFormerCluster(root) || root.keys.scheduled > limit;
@@ -136,11 +144,24 @@ class Reconstructor {
     if (member_.log && LastEntryBeforeRescue(*member_.log) >= member_.ConsistentIndex())
       return kLargestRevision;
     const std::uint64_t limit = member_.backend->revision() + kRevisionUnit / 2;
-    std::erase_if(scan.leaves, [&](const KeyLeaf& it) { return it.last.main > limit; });
-    std::erase_if(scan.branches,
-                  [&](const KeyBranch& it) { return it.children.back().first.main > limit; });
+    DropPagesEndingBetween(limit, UINT64_MAX, scan);
     if (scan.highest_put > limit) scan.highest_put = member_.backend->latest.main;
     return limit;
+  }
+
+  // A rescue has bumped the revision after an interrupted commit. etcd repeats its writes above the bump.
+  Status DropCommitBeforeBump(ScannedFile& file) const {
+    if (!member_.backend->latest_is_marker) return {};
+    const auto database = bolt::Database::WithRoot(*file.file, member_.backend->meta);
+    ASSIGN_OR_RETURN(const auto keys, database.FindBucket(AsBytes(kKeyBucket)));
+    const std::uint64_t bump = member_.backend->latest.main;
+    std::uint64_t before = bump;
+    RETURN_IF_ERROR(keys->ForEachBack([&](ByteView key, ByteView, bool) {
+      before = DecodeRevision(key).value_or(Revision()).main;
+      return before == bump;
+    }));
+    DropPagesEndingBetween(before, bump, file.scan);
+    return {};
   }
 
   // A restore resets the consistent index, and leaves root pages with higher ones in the file.
