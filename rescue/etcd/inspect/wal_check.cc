@@ -60,7 +60,8 @@ class MismatchFinder {
         revisions_(revisions),
         context_(context),
         forced_at_(FindCompactedForcedChange(context.log, window, revisions, context.compacted)),
-        certain_(context.may_reject ? 0 : CountUnderCurrentRules(window, context.rescued_at)) {}
+        certain_(context.may_reject ? 0 : CountUnderCurrentRules(window, context.rescued_at)),
+        first_in_window_(FindFirstRevisionInWindow()) {}
 
   std::vector<Mismatch> Run() {
     for (std::size_t i = 0; i < revisions_.size(); ++i) {
@@ -79,8 +80,20 @@ class MismatchFinder {
   }
 
  private:
-  // A revision without a writer is older than the window, unless a request nearly fits it and either
-  // had to write or is followed by the writers of older revisions.
+  // Each put that etcd has accepted before an anchor has taken one of the revisions before it.
+  std::uint64_t FindFirstRevisionInWindow() const {
+    const auto oldest =
+        std::ranges::find_if(revisions_ | std::views::reverse, &RevisionRecords::is_anchor);
+    if (oldest == revisions_.rend()) return kLargestRevision;
+    std::uint64_t first = oldest->main;
+    for (std::size_t at = *oldest->writer + 1; at < certain_ && first > 0; ++at) {
+      if (IsUnconditionalPut(window_[at].request)) --first;
+    }
+    return first;
+  }
+
+  // A revision without a writer may be older than the window. It is corrupt if a request nearly fits
+  // it, and something shows that the window has written it.
   void CheckValue(std::size_t i) {
     constexpr std::size_t kNeighbours = 3;
     const RevisionRecords& revision = revisions_[i];
@@ -89,15 +102,21 @@ class MismatchFinder {
     const auto has_writer = [](const RevisionRecords& it) { return it.writer.has_value(); };
     const auto matched = std::ranges::count_if(neighbours, has_writer);
     const auto below = std::ranges::find_if(neighbours, has_writer);
-    const std::size_t end =
-        below != neighbours.end() ? *below->writer : std::min(next_ + 1, window_.size());
+    const bool is_in_window = revision.main >= first_in_window_;
+    std::size_t end = std::min(next_ + 1, window_.size());
+    if (below != neighbours.end()) {
+      end = *below->writer;
+    } else if (is_in_window) {
+      const auto further = std::ranges::find_if(older, has_writer);
+      end = further != older.end() ? *further->writer : window_.size();
+    }
     const bool follows_writer =
         !older.empty() && older.front().writer && older.front().main + 1 == revision.main;
     for (std::size_t at = next_; at < end; ++at) {
       const WalRequest& it = window_[at];
       const bool had_to_write = at < certain_ && IsUnconditionalPut(it.request);
-      if (it.entry.index <= context_.rescued_at || (matched < 2 && !had_to_write)) continue;
-      if (!IsNearMiss(it.request, revision)) continue;
+      if (matched < 2 && !had_to_write && !is_in_window) continue;
+      if (it.entry.index <= context_.rescued_at || !IsNearMiss(it.request, revision)) continue;
       // The request may have been rejected, or its own revision may have been compacted.
       if ((!had_to_write || !follows_writer) && MayLackWriterAfter(at)) continue;
       found_.push_back(
@@ -168,8 +187,9 @@ class MismatchFinder {
   RevisionContext context_;
   // A write that the WAL has lost may have superseded any put before this entry.
   std::uint64_t forced_at_;
-  std::size_t certain_;   // etcd accepted every unconditional put among this many newest requests
-  std::size_t next_ = 0;  // the newest request that is not in `later_`
+  std::size_t certain_;  // etcd accepted every unconditional put among this many newest requests
+  std::uint64_t first_in_window_;  // The window has written this revision and all later ones.
+  std::size_t next_ = 0;           // the newest request that is not in `later_`
   TouchedKeys later_;
   std::vector<Mismatch> found_;
 };
@@ -325,20 +345,6 @@ Result<CheckResult> CheckEnd(const bolt::Database& database, const Backend& back
   return end.CheckLastWrites(std::min(under_current_rules, *newest.writer));
 }
 
-// A stale page of users lacks the effect of the last change.
-CheckResult CheckUsers(const Backend& backend, std::span<const WalRequest> window,
-                       std::uint64_t after) {
-  std::vector<KeyRequest> changes;
-  for (const WalRequest& it : window | std::views::reverse) {
-    if (it.entry.index > after && ChangesUsers(it.request.auth_field))
-      changes.push_back(it.request);
-  }
-  Users users = backend.users;
-  const CheckResult rewound = RewindUsers(changes, users);
-  // Most changes of roles cannot be reverted, and a scan would not help with that.
-  return rewound.has_failed() ? rewound : CheckResult::Passed();
-}
-
 // Returns true if a record without a writer nearly fits a request between the writers of its
 // neighbours. Unlike a mismatch, this also holds before a rescue, and before a gap in the WAL.
 bool HasChangedRecord(std::span<const WalRequest> window,
@@ -452,7 +458,9 @@ Result<WalComparison> CheckAgainstWal(const FileView& data, const raftlog::Log& 
     const std::size_t current =
         has_alarm ? 0 : CountUnderCurrentRules(alignment.window, context.rescued_at);
     ASSIGN_OR_RETURN(others, CheckEnd(database, backend, alignment, current));
-    if (!has_alarm) others.Add(CheckUsers(backend, alignment.window, context.rescued_at));
+    ASSIGN_OR_RETURN(const bool are_users_stale,
+                     AreUsersStale(data, log, LastEntryBeforeAudit(log), RulesOf(backend)));
+    if (are_users_stale) others.Add(CheckResult::Failed("the users lack a change in the WAL"));
     ASSIGN_OR_RETURN(CheckResult audited, AuditWindow(data, log, backend, alignment));
     others.Add(std::move(audited));
   }

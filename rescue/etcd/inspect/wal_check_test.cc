@@ -50,6 +50,8 @@ class WalAndDatabase {
     AddRequest(kLeaseGrantField, grant);
   }
 
+  void PurgeWal() { window_.clear(); }
+
   void ChangeMembers() { AddEntry(raftlog::EntryType::kConfChange); }
 
   void Elect() {
@@ -209,6 +211,19 @@ TEST_CASE("ForcingANewClusterDoesNotHideACorruptValue") {
   member.PutInWal("key", "right");
   member.PutInDatabase("key", "wrong");
   member.ForceNewCluster();
+  CHECK(member.CompactAndCheck() ==
+        "the value at revision 5 differs from the write in WAL entry 4");
+}
+
+TEST_CASE("ACorruptValueIsNoticedAmongTheOldestRecordsOfTheWal") {
+  WalAndDatabase member;
+  member.PutSeveral("purged/");
+  member.PurgeWal();
+  member.PutInWal("key", "right");
+  member.PutInDatabase("key", "wrong");
+  member.Put("superseded", "value");
+  member.PutSeveral("after/");
+  member.Put("superseded", "again");
   CHECK(member.CompactAndCheck() ==
         "the value at revision 5 differs from the write in WAL entry 4");
 }

@@ -32,20 +32,15 @@ bool MayChangeRules(ByteView request) {
 
 }  // namespace
 
-CheckResult RewindUsers(std::span<const KeyRequest> changes, Users& users) {
+bool RewindUsers(std::span<const KeyRequest> changes, Users& users) {
   const Users later = users;
-  CheckResult result = CheckResult::Passed();
-  for (std::size_t i = changes.size(); i-- > 0;) {
-    CheckResult undone = users.Undo(changes[i], i > 0 ? &changes[i - 1] : nullptr);
-    // A contradiction means nothing after a guess.
-    if (result.has_passed()) result = std::move(undone);
+  bool is_exact = true;
+  for (const KeyRequest& change : changes | std::views::reverse) {
+    is_exact = users.Undo(change) && is_exact;
   }
   Admission replayed(StoredRules{.users = users, .alarms = {}});
   for (const KeyRequest& change : changes) replayed.Follow(change);
-  if (replayed.users() == nullptr || *replayed.users() != later) {
-    result.Add(CheckResult::Inconclusive("the WAL does not lead to these users"));
-  }
-  return result;
+  return is_exact && replayed.users() != nullptr && *replayed.users() == later;
 }
 
 Result<UserChanges> ReadUserChanges(const FileView& data, const raftlog::Log& log,
@@ -60,6 +55,19 @@ Result<UserChanges> ReadUserChanges(const FileView& data, const raftlog::Log& lo
     ASSIGN_OR_RETURN(changes.requests.emplace_back(), DecodeKeyRequest(changes.encoded.back()));
   }
   return changes;
+}
+
+Result<bool> AreUsersStale(const FileView& data, const raftlog::Log& log, std::uint64_t after,
+                           const StoredRules& stored) {
+  // An entry in a gap of the WAL may have taken back any earlier change.
+  std::uint64_t before = stored.index;
+  for (const raftlog::EntryRef& entry : log.entries | std::views::reverse) {
+    if (entry.index == before && before > after) --before;
+  }
+  ASSIGN_OR_RETURN(const UserChanges applied, ReadUserChanges(data, log, before, stored.index));
+  if (applied.requests.empty()) return false;
+  ASSIGN_OR_RETURN(const UserChanges later, ReadUserChanges(data, log, stored.index, UINT64_MAX));
+  return stored.users.LackEffectOf(applied.requests, later.requests);
 }
 
 Fact Admission::AlarmState::is_enforced() const {
@@ -118,7 +126,7 @@ Result<Admission> Admission::After(const FileView& data, const raftlog::Log& log
   bool is_rewound = false;
   if (!began_without_users && changes > 0 && has_all_entries && stored.users.is_complete) {
     ASSIGN_OR_RETURN(const UserChanges since, ReadUserChanges(data, log, after, stored.index));
-    is_rewound = RewindUsers(since.requests, rewound).has_passed();
+    is_rewound = RewindUsers(since.requests, rewound);
   }
   if (is_rewound) {
     admission = Admission(StoredRules{.users = std::move(rewound), .alarms = {}});

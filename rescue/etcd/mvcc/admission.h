@@ -16,8 +16,8 @@ struct StoredRules {
 };
 
 // Takes `users` back to before `changes`, which are the requests that led to them, oldest first.
-// The result is that of Users::Undo.
-CheckResult RewindUsers(std::span<const KeyRequest> changes, Users& users);
+// Returns false if the result is only a guess.
+bool RewindUsers(std::span<const KeyRequest> changes, Users& users);
 
 // The requests that may change users or roles, oldest first.
 struct UserChanges {
@@ -27,6 +27,10 @@ struct UserChanges {
 // Reads those after the entry `after`, up to and including the entry `through`.
 Result<UserChanges> ReadUserChanges(const FileView& data, const raftlog::Log& log,
                                     std::uint64_t after, std::uint64_t through);
+
+// Returns true if the stored users lack a change that the WAL has after the entry `after`.
+Result<bool> AreUsersStale(const FileView& data, const raftlog::Log& log, std::uint64_t after,
+                           const StoredRules& stored);
 
 // Follows alarms, users and roles from one request to the next.
 class Admission {

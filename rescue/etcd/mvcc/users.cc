@@ -177,6 +177,74 @@ std::uint32_t OppositeOf(std::uint32_t field) {
   return field;
 }
 
+// Returns true if the request would change these users, in every release of etcd, and whether or
+// not authentication is enabled.
+bool WouldChange(const Users& users, std::uint32_t field, const UserChange& change) {
+  constexpr std::size_t kLongestPassword = 72;  // for bcrypt; it is field 2, like a role
+  const auto user = users.roles_of_user.find(change.name);
+  const bool has_user = user != users.roles_of_user.end();
+  const auto role = users.permissions_of_role.find(change.name);
+  const bool has_role = role != users.permissions_of_role.end();
+  const auto has_same_range = [&](const Permission& it) {
+    return it.key == change.permission.key && it.range_end == change.permission.range_end;
+  };
+  if (change.name.empty() || change.name == kRootName) return false;
+  switch (field) {
+    case kUserAddField:
+      return !has_user && change.role.size() <= kLongestPassword;
+    case kUserDeleteField:
+      return has_user;
+    case kUserGrantRoleField:
+      return has_user && !user->second.contains(change.role) &&
+             (change.role == kRootName || users.permissions_of_role.contains(change.role));
+    case kUserRevokeRoleField:
+      return has_user && user->second.contains(change.role);
+    case kRoleAddField:
+      return !has_role;
+    case kRoleDeleteField:
+      return has_role;
+    case kRoleGrantPermissionField:
+      return has_role && !compat::Contains(role->second, change.permission);
+    case kRoleRevokePermissionField:
+      return has_role && std::ranges::any_of(role->second, has_same_range);
+    default:
+      return false;
+  }
+}
+
+// The requests that came after some other one.
+class LaterChanges {
+ public:
+  void Add(const KeyRequest& request) {
+    const auto change = DecodeUserChange(request);
+    if (!change) return;
+    changes_.emplace(request.auth_field, change->name, "");
+    changes_.emplace(request.auth_field, change->name, change->permission.key);
+  }
+
+  // Returns true if one of them may have taken that request back, or if it may have failed for
+  // lack of a user or a role that one of them adds.
+  bool MayInterfereWith(std::uint32_t field, const UserChange& change) const {
+    const auto has = [&](std::uint32_t kind, const std::string& name, const std::string& part) {
+      return changes_.contains({kind, name, part});
+    };
+    const std::string& part = change.permission.key;  // a role, or the key of a permission
+    if (field == kUserGrantRoleField &&
+        (has(kUserAddField, change.name, "") || has(kRoleAddField, part, "") ||
+         has(kRoleDeleteField, part, ""))) {
+      return true;
+    }
+    if (field == kRoleGrantPermissionField &&
+        (has(kRoleAddField, change.name, "") || has(field, change.name, part))) {
+      return true;
+    }
+    return has(OppositeOf(field), change.name, field == kUserAddField ? "" : part);
+  }
+
+ private:
+  std::set<std::tuple<std::uint32_t, std::string, std::string>> changes_;  // field, name, part
+};
+
 }  // namespace
 
 bool ChangesUsers(std::uint32_t field) {
@@ -220,35 +288,50 @@ bool Users::Change(const KeyRequest& request) {
 
 // While authentication is enabled, a request names the revision of the users that its sender had
 // seen, which shows whether it has changed them.
-CheckResult Users::Undo(const KeyRequest& request, const KeyRequest* previous) {
-  auto guessed = CheckResult::Inconclusive("the earlier users are not known");
+bool Users::Undo(const KeyRequest& request) {
   const std::uint32_t field = request.auth_field;
   const std::uint64_t seen = request.users_revision;
   if (field == kAuthEnableField) {
     if (seen == 0) are_in_force = false;
-    return seen == 0 ? CheckResult::Passed() : guessed;
+    return seen == 0;
   }
-  if (seen >= revision || (seen == 0 && are_in_force)) return CheckResult::Passed();
+  if (seen >= revision || (seen == 0 && are_in_force)) return true;
   if (field == kAuthDisableField) {
     if (seen != 0 && !std::exchange(are_in_force, true)) --revision;
-    return seen == 0 || seen == revision ? CheckResult::Passed() : guessed;
+    return seen == 0 || seen == revision;
   }
   const auto change = DecodeUserChange(request);
-  if (!change) return guessed;
-  const bool is_only_cause =
-      seen + 1 == revision && (previous == nullptr || previous->users_revision < seen);
-  if (!ApplyUserChange(*this, OppositeOf(field), *change)) {
-    if (!are_in_force) return CheckResult::Passed();
-    const bool must_have_effect = is_only_cause && is_complete && field < kRoleAddField &&
-                                  previous != nullptr && !without_roles.contains(change->name);
-    if (!must_have_effect) return guessed;
-    return CheckResult::Failed("the users lack a change that is in the WAL");
-  }
+  if (!change) return false;
+  if (!ApplyUserChange(*this, OppositeOf(field), *change)) return !are_in_force;
   --revision;
   if (field == kUserDeleteField) without_roles.insert(change->name);
   // A request does not say which permissions it has replaced or removed.
   const bool is_exact = seen == revision && field <= kRoleAddField;
-  return is_exact || (!are_in_force && field != kRoleDeleteField) ? CheckResult::Passed() : guessed;
+  return is_exact || (!are_in_force && field != kRoleDeleteField);
+}
+
+// Repeating an accepted request changes nothing, unless a later request has interfered with it.
+bool Users::LackEffectOf(std::span<const KeyRequest> applied,
+                         std::span<const KeyRequest> later) const {
+  if (!is_complete) return false;
+  LaterChanges since;
+  bool accepts_anyone = !are_in_force;
+  const auto note = [&](const KeyRequest& request) {
+    if (request.auth_field < kUserAddField) accepts_anyone = false;
+    // Whatever was sent at the current revision has not changed them.
+    if (request.users_revision < revision) since.Add(request);
+  };
+  std::ranges::for_each(later, note);
+  for (const KeyRequest& request : applied | std::views::reverse) {
+    const bool was_accepted = accepts_anyone || request.user == kRootName;
+    const auto change = DecodeUserChange(request);
+    if (was_accepted && change && !since.MayInterfereWith(request.auth_field, *change) &&
+        WouldChange(*this, request.auth_field, *change)) {
+      return true;
+    }
+    note(request);
+  }
+  return false;
 }
 
 // authpb.User{name = 1, password = 2, roles = 3}.

@@ -4,7 +4,6 @@
 #pragma once
 
 #include "rescue/common/base/fact.h"
-#include "rescue/etcd/mvcc/check_result.h"
 #include "rescue/etcd/mvcc/key_request.h"
 
 namespace rescue::etcd {
@@ -67,9 +66,13 @@ struct Users {
   // Carries out an administrator's request. Returns false if its effect cannot be determined.
   bool Change(const KeyRequest& request);
 
-  // Takes back the last request that may have changed them; `previous` is the one before it, or
-  // null. Inconclusive: the earlier state is only a guess. Failed: they lack the request's effect.
-  CheckResult Undo(const KeyRequest& request, const KeyRequest* previous);
+  // Takes back the last request that may have changed them. Returns false if the earlier state is
+  // only a guess.
+  bool Undo(const KeyRequest& request);
+
+  // Returns true if one of the `applied` requests must have left them otherwise. etcd 3.4 may also
+  // have stored the effect of `later` ones. Together they are consecutive, and oldest first.
+  bool LackEffectOf(std::span<const KeyRequest> applied, std::span<const KeyRequest> later) const;
 
   // These add a record of the buckets authUsers and authRoles, or return false if it is corrupt.
   bool AddStoredUser(std::string_view name, ByteView record);

@@ -1,6 +1,7 @@
 #include "rescue/etcd/reconstruct/user_recovery.h"
 
 #include "rescue/common/base/proto.h"
+#include "rescue/etcd/mvcc/bump.h"
 #include "rescue/etcd/mvcc/record_check.h"
 
 namespace rescue::etcd {
@@ -238,8 +239,12 @@ Status InferSettings(const FileView& data, const raftlog::Log& log, std::uint64_
                      Users& users) {
   constexpr std::uint64_t kRevisionWithoutRoot = 2;
   std::optional<bool> was_switched_on;
-  raftlog::EntryReader reader(data, log);
-  for (const raftlog::EntryRef& entry : log.entries) {
+  bool has_anonymous_write = false;
+  raftlog::Log all = log;
+  all.entries.insert(all.entries.begin(), log.entries_before_gap.begin(),
+                     log.entries_before_gap.end());
+  raftlog::EntryReader reader(data, all);
+  for (const raftlog::EntryRef& entry : all.entries) {
     if (entry.index > index && users.revision > kRevisionWithoutRoot) break;
     ASSIGN_OR_RETURN(const auto request, ReadKeyRequest(reader, entry));
     if (!request) continue;
@@ -247,10 +252,13 @@ Status InferSettings(const FileView& data, const raftlog::Log& log, std::uint64_
     const bool switches = request->enables_users || request->auth_field == kAuthDisableField;
     if (switches && entry.index <= index) was_switched_on = request->enables_users;
     if (request->enables_users && entry.index > index) break;
+    if (request->MayWrite()) {
+      has_anonymous_write = request->users_revision == 0 && log.Find(entry.index) != nullptr;
+    }
   }
-  // Without a WAL, an administrator is the only sign.
+  // Without a recent write, an administrator is the only sign.
   const bool has_had_root = users.revision > kRevisionWithoutRoot ||
-                            (log.entries.empty() && users.administrators.contains(kRootName));
+                            (!has_anonymous_write && users.administrators.contains(kRootName));
   users.are_in_force = was_switched_on.value_or(users.are_in_force || has_had_root);
   return {};
 }
@@ -275,9 +283,8 @@ Result<RecoveredUsers> RecoverUsers(std::span<const RootPage> roots,
 
   // 1. Repair the root page's users. A stale page of them lacks the last changes.
   ASSIGN_OR_RETURN(const UserChanges past, ReadUserChanges(member.data, log, 0, stored.index));
-  Users rewound = accounts.users;
-  const bool is_stale = HasAllEntries(log, stored.index - 1, stored.index) &&
-                        RewindUsers(past.requests, rewound).has_failed();
+  ASSIGN_OR_RETURN(const bool is_stale, AreUsersStale(member.data, log, LastEntryBeforeRescue(log),
+                                                      {stored.index, accounts.users, {}}));
   for (const std::string_view bucket : {kRolesBucket, kUsersBucket}) {
     if (!stored.corrupt.contains(bucket)) continue;
     RETURN_IF_ERROR(CompleteBucket(bucket, files, past.requests, accounts));
@@ -288,9 +295,8 @@ Result<RecoveredUsers> RecoverUsers(std::span<const RootPage> roots,
   // 2. Bring them to the entry.
   const auto [low, high] = std::minmax(stored.index, index);
   ASSIGN_OR_RETURN(const UserChanges between, ReadUserChanges(member.data, log, low, high));
-  const bool is_followed = stored.index < index
-                               ? accounts.Replay(between.requests)
-                               : RewindUsers(between.requests, accounts.users).has_passed();
+  const bool is_followed = stored.index < index ? accounts.Replay(between.requests)
+                                                : RewindUsers(between.requests, accounts.users);
   const bool has_gap = !HasAllEntries(log, low, high);
   if (stored.corrupt.contains("auth") || (has_gap && fits_wal && stored.index < index)) {
     RETURN_IF_ERROR(InferSettings(member.data, log, index, accounts.users));
