@@ -190,7 +190,13 @@ Result<std::optional<Reconstruction>> ScanPagesAndWal(const RecoverySources& sou
   if (sources.supplement.open) {
     ASSIGN_OR_RETURN(other, sources.supplement.open());
   }
-  DamagedMember member = AsDamagedMember(sources.data, newest.findings);
+  Findings found = newest.findings;
+  // etcd applies the later entries above the bump, so they explain nothing below it.
+  if (newest.is_unsuspected() && found.backend->latest_is_marker && found.log) {
+    std::erase_if(found.log->entries,
+                  [&](const raftlog::EntryRef& it) { return it.index > found.ConsistentIndex(); });
+  }
+  DamagedMember member = AsDamagedMember(sources.data, found);
   member.is_tree_trusted = newest.is_unsuspected();
   ASSIGN_OR_RETURN(auto scan, Reconstruct(member, std::move(other)));
   if (scan && scan->supplement) scan->supplement->name = sources.supplement.name;

@@ -132,6 +132,7 @@ bool WalAudit::Explains(std::uint64_t entry, const Operation& write) {
   LastRecord* const last = Find(write.key);
   const bool is_live = last != nullptr && last->state.created != 0;
   const bool explains = MayLeave(write, is_live ? last->state : KeyState());
+  if (last == nullptr && explains) deleted_keys_.insert(std::hash<std::string_view>()(write.key));
   if (last != nullptr && explains) last->written_at = entry & (~std::uint64_t{0} >> 1);
   if (const auto put = expected_.find(write.key);
       put != expected_.end() && MayLeave(write, put->second)) {
@@ -185,6 +186,21 @@ void WalAudit::Follow(std::uint64_t entry, const KeyRequest& request, Fact is_ad
   hidden_keys_ = std::move(read);
   OpenIfWritten(entry, request, is_admitted, others);
   hidden_keys_.clear();
+  OpenIfUpdated(entry, request);
+}
+
+// The sender of a guarded put has seen the key at that revision. If the state has nothing as new, the
+// guard has failed only if the key was deleted in between.
+void WalAudit::OpenIfUpdated(std::uint64_t entry, const KeyRequest& request) {
+  const auto guard = FindGuard(request);
+  if (!guard || guard->revision == 0 || RevisionOf(guard->key) >= guard->revision ||
+      deleted_keys_.contains(std::hash<std::string_view>()(guard->key))) {
+    return;
+  }
+  const Operation& write = request.operation.success.front();
+  if (write.kind != Operation::Kind::kPut) return;
+  open_.try_emplace(std::string(guard->key), OpenWrite{{entry, false}, write.lease});
+  if (LastRecord* const last = Find(guard->key)) last->is_open = 1;
 }
 
 void WalAudit::OpenIfWritten(std::uint64_t entry, const KeyRequest& request, Fact is_admitted,
@@ -218,15 +234,17 @@ void WalAudit::CheckLiveKey(std::string_view key) {
 bool WalAudit::IsDeletedLater(std::string_view key, const OpenWrite& write) {
   // A put fails if its lease is granted only later.
   if (write.lease != 0 && EntryOf(maybe_changed_at_, write.lease) > write.entry) return true;
-  return !IsLive(key) &&
-         (maybe_deleted_ranges_.At(key) >= std::max<std::uint64_t>(write.entry, 1) ||
-          (write.has_any_lease && last_revocation_ > write.entry));
+  return !IsLive(key) && maybe_deleted_ranges_.At(key) >= std::max<std::uint64_t>(write.entry, 1);
 }
 
 LackingWrites WalAudit::Finish() {
   LackingWrites missing;
   for (const auto& [key, write] : open_) {
-    if (!IsDeletedLater(key, write)) missing.emplace_hint(missing.end(), key, write);
+    if (IsDeletedLater(key, write)) continue;
+    const bool may_have_expired =
+        write.has_any_lease && last_revocation_ > write.entry && !IsLive(key);
+    missing.emplace_hint(missing.end(), key,
+                         LackingWrite{write.entry, write.is_certain && !may_have_expired});
   }
   return missing;
 }

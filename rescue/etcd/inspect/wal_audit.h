@@ -7,6 +7,7 @@
 
 #include <deque>
 #include <unordered_map>
+#include <unordered_set>
 
 #include "rescue/etcd/mvcc/backend.h"
 #include "rescue/etcd/mvcc/key_table.h"
@@ -16,7 +17,7 @@ namespace rescue::etcd {
 
 struct LackingWrite {
   std::uint64_t entry = 0;  // 0 if only a page shows the write
-  bool is_certain = true;   // False: an alarm or a missing permission may have rejected it.
+  bool is_certain = true;   // False: etcd may have rejected it, or a comparison may have failed.
 };
 using LackingWrites = std::map<std::string, LackingWrite, std::less<>>;  // by key
 
@@ -82,6 +83,7 @@ class WalAudit {
   void FollowLease(std::uint64_t entry, const KeyRequest& request, Fact is_admitted);
   void OpenIfWritten(std::uint64_t entry, const KeyRequest& request, Fact is_admitted,
                      std::span<const Operation* const> writes);
+  void OpenIfUpdated(std::uint64_t entry, const KeyRequest& request);
   bool IsDeletedLater(std::string_view key, const OpenWrite& write);
 
   const bool has_all_keys_;
@@ -95,6 +97,7 @@ class WalAudit {
   std::set<std::uint64_t> live_leases_;  // that any put among the records has
   std::map<std::string, KeyState, std::less<>> expected_;
   std::map<std::string, OpenWrite, std::less<>> open_;
+  std::unordered_set<std::uint64_t> deleted_keys_;  // the hashes of those that have no record
 
   KeySpace rules_;
   std::set<std::string_view> hidden_keys_;  // from the rules, during one request

@@ -3,6 +3,7 @@
 #include "rescue/etcd/inspect/forced_change.h"
 #include "rescue/etcd/inspect/wal_audit.h"
 #include "rescue/etcd/mvcc/bump.h"
+#include "rescue/etcd/mvcc/corrupt_records.h"
 #include "rescue/etcd/mvcc/key_filter.h"
 #include "rescue/etcd/mvcc/wal_interpreter.h"
 
@@ -347,8 +348,9 @@ Result<CheckResult> CheckEnd(const bolt::Database& database, const Backend& back
 
 // Returns true if a record without a writer nearly fits a request between the writers of its
 // neighbours. Unlike a mismatch, this also holds before a rescue, and before a gap in the WAL.
-bool HasChangedRecord(std::span<const WalRequest> window,
-                      std::span<const RevisionRecords> revisions) {
+Result<bool> HasChangedRecord(const raftlog::Log& log, const bolt::Database& database,
+                              std::span<const WalRequest> window,
+                              std::span<const RevisionRecords> revisions) {
   constexpr std::size_t kNearbyRequests = 8;
   for (std::size_t i = 0; i < revisions.size(); ++i) {
     const auto newer = i > 0 ? revisions[i - 1].writer : std::nullopt;
@@ -364,13 +366,25 @@ bool HasChangedRecord(std::span<const WalRequest> window,
       }
     }
   }
-  return false;
+  const auto read_value = [&](const Revision& revision) -> Result<std::optional<Bytes>> {
+    const auto encoded = EncodeRevision(revision);
+    const ByteView key = ByteView(encoded).first(kRevisionSize);
+    ASSIGN_OR_RETURN(const auto keys, database.FindBucket(AsBytes(kKeyBucket)));
+    // The structure check reports a page that cannot be read.
+    const auto stored = keys->Get(key).value_or(std::nullopt);
+    const auto record = stored ? DecodeKeyRecord(key, *stored) : Result<KeyRecord>();
+    return stored && record ? std::optional(ToBytes(record->value)) : std::nullopt;
+  };
+  ASSIGN_OR_RETURN(const auto corrupt, FindCorruptRecords(log, window, revisions, read_value));
+  return !corrupt.empty();
 }
 
 // A snapshot from the leader leaves a gap in the WAL, and most writes before it are still valid.
 Result<CheckResult> CheckForChangedRecords(const FileView& data, const raftlog::Log& log,
+                                           const bolt::Database& database,
                                            const Alignment& alignment) {
-  bool has_changed = HasChangedRecord(alignment.window, alignment.revisions);
+  ASSIGN_OR_RETURN(bool has_changed,
+                   HasChangedRecord(log, database, alignment.window, alignment.revisions));
   if (!has_changed && !log.entries_before_gap.empty()) {
     raftlog::Log earlier = log;
     earlier.entries = std::move(earlier.entries_before_gap);
@@ -381,7 +395,7 @@ Result<CheckResult> CheckForChangedRecords(const FileView& data, const raftlog::
       if (!it.is_anchor) older.push_back({it.main, it.records, {}});
     }
     MatchRevisions(window, older);
-    has_changed = HasChangedRecord(window, older);
+    ASSIGN_OR_RETURN(has_changed, HasChangedRecord(earlier, database, window, older));
   }
   return has_changed ? CheckResult::Inconclusive("an old record differs from its write in the WAL")
                      : CheckResult::Passed();
@@ -466,7 +480,7 @@ Result<WalComparison> CheckAgainstWal(const FileView& data, const raftlog::Log& 
   }
   ASSIGN_OR_RETURN(std::string reason, FindMissingPredecessor(database, alignment, context));
   if (!reason.empty()) others.Add(CheckResult::Failed(std::move(reason)));
-  ASSIGN_OR_RETURN(CheckResult old_records, CheckForChangedRecords(data, log, alignment));
+  ASSIGN_OR_RETURN(CheckResult old_records, CheckForChangedRecords(data, log, database, alignment));
   others.Add(std::move(old_records));
   if (alignment.has_corrupt_pages) {
     others.Add(CheckResult::Inconclusive("some of its newest pages are corrupt"));

@@ -55,6 +55,7 @@ class LeafLinker {
 
   void LinkNeighbours() {
     for (const KeyBranch& branch : scan_.branches) {
+      if (!IsParentOfLeaves(branch)) continue;
       for (std::size_t i = 1; i < branch.children.size(); ++i) {
         const Revision& next = branch.children[i].first;
         KeyLeaf* const leaf = FindFittingLeaf(scan_, branch.children[i - 1], next);
@@ -130,7 +131,17 @@ class LeafLinker {
            (inside >= 4 && 2 * inside >= firsts_.size());
   }
 
-  // The page of a tree's root may still hold a branch from further down.
+  // All leaves are equally deep. One among branches is a stale page, which shows nothing beyond its end.
+  bool IsParentOfLeaves(const KeyBranch& branch) const {
+    std::ptrdiff_t surplus = 0;
+    for (const KeyBranch::Child& child : branch.children) {
+      if (FindFittingLeaf(scan_, child, kAfterAllWrites) != nullptr) ++surplus;
+      if (FindFittingBranch(scan_, child, kAfterAllWrites) != nullptr) --surplus;
+    }
+    return surplus > 0;
+  }
+
+  // The page of a tree's root may hold a branch or a leaf from further down.
   bool IsFormerSubtree(const KeyBranch::Child& root) const {
     return std::ranges::any_of(scan_.branches, [&](const KeyBranch& branch) {
       const auto child =
@@ -139,6 +150,7 @@ class LeafLinker {
           child->first != root.first) {
         return false;
       }
+      if (child->page == root.page) return true;
       return std::ranges::any_of(branch.children, [&](const KeyBranch::Child& it) {
         return FindFittingBranch(scan_, it, kAfterAllWrites) != nullptr;
       });

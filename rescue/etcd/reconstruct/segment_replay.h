@@ -21,6 +21,7 @@ struct PendingWrite {
   bool has_unknown_lease = false;
   std::uint64_t anchor = 0;  // its revision, if that is certain
   bool is_matched = false;   // The pages have a revision that it can have written.
+  bool is_final = false;     // It only puts keys without a lease, and no later request names them.
   bool needs_replay = true;  // False: the pages have all that it wrote, and the revision before.
 
   std::uint64_t index() const { return logged->entry.index; }

@@ -241,8 +241,9 @@ Status InferSettings(const FileView& data, const raftlog::Log& log, std::uint64_
   std::optional<bool> was_switched_on;
   bool has_anonymous_write = false;
   raftlog::Log all = log;
-  all.entries.insert(all.entries.begin(), log.entries_before_gap.begin(),
-                     log.entries_before_gap.end());
+  const auto& older = log.entries_before_gap;
+  const std::uint64_t before_gap = older.empty() ? 0 : older.back().index;
+  all.entries.insert(all.entries.begin(), older.begin(), older.end());
   raftlog::EntryReader reader(data, all);
   for (const raftlog::EntryRef& entry : all.entries) {
     if (entry.index > index && users.revision > kRevisionWithoutRoot) break;
@@ -252,8 +253,8 @@ Status InferSettings(const FileView& data, const raftlog::Log& log, std::uint64_
     const bool switches = request->enables_users || request->auth_field == kAuthDisableField;
     if (switches && entry.index <= index) was_switched_on = request->enables_users;
     if (request->enables_users && entry.index > index) break;
-    if (request->MayWrite()) {
-      has_anonymous_write = request->users_revision == 0 && log.Find(entry.index) != nullptr;
+    if (request->MayWrite() && entry.index > before_gap) {
+      has_anonymous_write = request->users_revision == 0;
     }
   }
   // Without a recent write, an administrator is the only sign.

@@ -54,6 +54,7 @@ struct WalFill {
   std::map<Revision, SuppliedRecord> records;
   RevisionSet explained;  // All writes of these revisions are known.
   RevisionSet verified;   // The WAL confirms the values that the pages have of these.
+  RevisionSet alive;      // The WAL shows that no compaction can have removed these.
   RevisionSet holes;      // that remain
   std::vector<KeyDoubt> doubts;
   // Revisions that the WAL confirms, and revisions of the pages that no request has written.

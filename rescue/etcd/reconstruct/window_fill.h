@@ -58,6 +58,7 @@ class WindowFill {
   bool StartsNewCluster() const;
   std::uint64_t RunEndAt(std::uint64_t index) const;
   Status ListWrites();
+  void MarkFinalWrites();
   bool IsWholeOnPages(const PendingWrite& write) const;
   void SelectWritesToReplay();
   Status ReadHistory();
@@ -78,6 +79,8 @@ class WindowFill {
   void Accept(const ReplayedSegment& segment);
   void Supply(const ReplayedWrite& write);
   void SupplyRecord(const Revision& revision, const WrittenRecord& written, bool is_exact);
+  Status CorrectRecords();
+  std::optional<ByteView> FindKeptValue(const WrittenRecord& record) const;
   bool IsWrittenElsewhere(const RevisionRecords& revision);
 
   // window_end.cc

@@ -133,6 +133,28 @@ Status WindowFill::ListWrites() {
   return {};
 }
 
+// Only for the newest window. At an election, a forced new cluster may have replaced entries.
+void WindowFill::MarkFinalWrites() {
+  if (sources_.pages.compacted() == 0 || sources_.log.end.kind != raftlog::LogEndKind::kClean ||
+      sources_.log.Find(committed_index()) == nullptr) {
+    return;
+  }
+  TouchedKeys later;
+  for (PendingWrite& write : writes_ | std::views::reverse) {
+    if (write.logged->entry.term != sources_.log.Find(committed_index())->term &&
+        write.index() < committed_index()) {
+      break;
+    }
+    write.is_final = write.request().kind != RequestKind::kLeaseRevoke &&
+                     !AnyWrite(write.request(), [&](const Operation& it) {
+                       return it.kind != Operation::Kind::kPut || it.lease != 0 || it.keeps_lease ||
+                              later.Contains(it.key);
+                     });
+    if (write.is_final && write.anchor != 0) fill_.alive.Add(write.anchor, write.anchor);
+    later.Add(write.request());
+  }
+}
+
 // Returns true if the pages have a record for each key that the request names.
 bool WindowFill::IsWholeOnPages(const PendingWrite& write) const {
   const RevisionRecords* const held = FindRevision(revisions_, write.anchor);

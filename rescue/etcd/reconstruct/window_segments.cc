@@ -5,6 +5,8 @@ namespace rescue::etcd {
 
 Status WindowFill::Fill(bool is_newest) {
   RETURN_IF_ERROR(ListWrites());
+  if (is_newest) MarkFinalWrites();
+  RETURN_IF_ERROR(CorrectRecords());
   if (StartsNewCluster()) {
     position_ = WalPosition{0, 0, RunEndAt(1), 1};
   } else if (is_newest && (!OldestAnchor() || OldestAnchor()->index > committed_index())) {

@@ -221,6 +221,7 @@ class Disk:
 
     def wal_tail(self):
         at = self.aligned(max(len(self.wal) - self.rng.randrange(1, self.rng.choice((2000, 10000, 60000))), BLOCK), SECTOR)
+        at = min(at, len(self.wal))
         self.notes.append(f"the last {len(self.wal) - at} bytes of the WAL are zeroed")
         self.wal[at:] = bytes(len(self.wal) - at)
 
