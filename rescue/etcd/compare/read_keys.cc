@@ -288,7 +288,8 @@ KeysAndHash ReadKeysAndHash(const FileView& data, const Findings& findings,
   };
   if (findings.backend) RetryRead(read_database, kAttemptsForDatabase);
   const bool lacks_records =
-      read.keys ? read.keys->is_corrupt && findings.amends.empty() : !findings.backend;
+      read.keys ? read.keys->is_corrupt && findings.amends.empty() && !reading.as_served
+                : !findings.backend;
   if (!lacks_records) return read;
   KeysAndHash replayed = MemberKeyReader(files, findings, reading).ReplayWal();
   replayed.hash = read.hash;

@@ -342,6 +342,10 @@ Result<CheckResult> CheckEnd(const bolt::Database& database, const Backend& back
         fmt::format("it has the write of WAL entry {}, which is not applied yet", entry));
   }
   const RevisionRecords& newest = alignment.revisions.front();
+  if (!newest.writer && !newest.is_bump() &&
+      std::ranges::any_of(alignment.revisions, &RevisionRecords::is_anchor)) {
+    return CheckResult::Inconclusive("no applied WAL entry has written its last revision");
+  }
   if (!newest.writer || newest.main < backend.compacted) return CheckResult::Passed();
   return end.CheckLastWrites(std::min(under_current_rules, *newest.writer));
 }

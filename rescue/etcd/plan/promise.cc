@@ -20,7 +20,8 @@ std::uint64_t CountLoggedWrites(const Findings& findings, std::uint64_t through)
 }
 
 Result<KeysAndHash> ReadKeysOrFail(const FileView& data, const Findings& findings,
-                                   const KeyReading& reading) {
+                                   KeyReading reading) {
+  reading.as_served = true;
   return ReadAll(data, [&](const FileView& files) -> Result<KeysAndHash> {
     return ReadKeysAndHash(files, findings, reading);
   });

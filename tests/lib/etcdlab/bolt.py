@@ -37,7 +37,8 @@ def newest_meta(data):
         return Meta(data[at + _PAGE.size:at + _PAGE.size + _META.size].ljust(_META.size, b"\0"))
 
     first = read(0)
-    metas = [first, read(first.page_size if first.valid else 4096)]
+    page_sizes = [first.page_size] if first.valid else [1024 << shift for shift in range(7)]
+    metas = [first, max(map(read, page_sizes), key=lambda meta: meta.valid)]
     for slot, meta in enumerate(metas):
         meta.slot = slot
     if not any(meta.valid for meta in metas):

@@ -11,8 +11,11 @@ EXACT = ("exact", "exact-but-loss-stated")
 FAULTS = ("SILENT", "UNDERSTATED", "UNUSABLE", "UNPROTECTED", "CRASH", "NEEDLESS-REFUSAL", "FALSE-ALARM")
 
 
-def differences(result, truth):
-    """Returns {key: how it is wrong}. Other things have names in angle brackets."""
+def differences(result, truth, later_leases=frozenset()):
+    """Returns {key: how it is wrong}. Other things have names in angle brackets.
+
+    A lease that was granted after `truth` is a write that has reached the disk, so the result may have it.
+    """
     wrong = {}
     for key in {key for key, _ in result.keys.items() ^ truth.keys.items()}:
         have, want = result.keys.get(key), truth.keys.get(key)
@@ -26,7 +29,7 @@ def differences(result, truth):
         else:
             continue
         wrong[key.decode("latin1")] = how
-    if result.leases != truth.leases:
+    if not truth.leases <= result.leases <= truth.leases | later_leases:
         wrong["<leases>"] = "missing" if truth.leases - result.leases else "resurrected"
     if (result.users, result.roles, result.has_auth) != (truth.users, truth.roles, truth.has_auth):
         wrong["<users>"] = "value" if result.has_auth == truth.has_auth else "authentication"
@@ -60,9 +63,10 @@ def judge(result, truths, statement):
         return "UNUSABLE", {}, {}
     if not result.has_auth and all(truth.has_auth for truth in truths):
         return "UNPROTECTED", {}, {}
-    wrong = None
+    wrong, later_leases = None, set()
     for truth in reversed(truths):
-        found = differences(result, truth)
+        found = differences(result, truth, later_leases)
+        later_leases |= truth.leases
         if wrong is None or (len(statement.omits(found)), len(found)) < (len(statement.omits(wrong)), len(wrong)):
             wrong = found
         if not wrong:
