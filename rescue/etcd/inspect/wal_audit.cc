@@ -142,7 +142,7 @@ bool WalAudit::Explains(std::uint64_t entry, const Operation& write) {
   const auto open = open_.find(write.key);
   if (open == open_.end()) return explains;
   if (!explains) {
-    if (write.lease != 0 && write.lease != open->second.lease) open->second.has_any_lease = true;
+    if (write.lease != 0 && write.lease != open->second.lease) open->second.has_later_lease = true;
     return false;
   }
   open_.erase(open);
@@ -234,7 +234,9 @@ void WalAudit::CheckLiveKey(std::string_view key) {
 bool WalAudit::IsDeletedLater(std::string_view key, const OpenWrite& write) {
   // A put fails if its lease is granted only later.
   if (write.lease != 0 && EntryOf(maybe_changed_at_, write.lease) > write.entry) return true;
-  return !IsLive(key) && maybe_deleted_ranges_.At(key) >= std::max<std::uint64_t>(write.entry, 1);
+  return !IsLive(key) &&
+         (maybe_deleted_ranges_.At(key) >= std::max<std::uint64_t>(write.entry, 1) ||
+          (write.has_later_lease && last_revocation_ > write.entry));
 }
 
 LackingWrites WalAudit::Finish() {
@@ -242,7 +244,7 @@ LackingWrites WalAudit::Finish() {
   for (const auto& [key, write] : open_) {
     if (IsDeletedLater(key, write)) continue;
     const bool may_have_expired =
-        write.has_any_lease && last_revocation_ > write.entry && !IsLive(key);
+        write.is_conditional && last_revocation_ > write.entry && !IsLive(key);
     missing.emplace_hint(missing.end(), key,
                          LackingWrite{write.entry, write.is_certain && !may_have_expired});
   }

@@ -73,7 +73,8 @@ class WalAudit {
   // A write that nothing has explained so far.
   struct OpenWrite : LackingWrite {
     std::uint64_t lease = 0;  // whose end would explain it
-    bool has_any_lease = false;
+    bool is_conditional = false;
+    bool has_later_lease = false;  // A later write may have attached the key to another lease.
   };
 
   void KeepNewRecords();

@@ -42,13 +42,16 @@ class CorruptRecordFinder {
     for (auto it = revisions.begin(); it != revisions.end(); ++it) {
       if (it->writer) newer_ = &*it;
       while (older != revisions.end() && (older <= it || !older->writer)) ++older;
-      end_ = older != revisions.end() ? *older->writer : window_.size();
+      older_ = older != revisions.end() ? &*older : nullptr;
       for (const HeldRecord& record : it->records) {
         // Only the last record of a key matters.
-        const auto puts = puts_.extract(record.key);
-        if (newer_ == nullptr || record.state.created == 0) continue;
-        if (puts) RETURN_IF_ERROR(CheckValue(*it, record, puts.mapped()));
-        if (!puts && !it->writer && it->main > oldest_anchor_) RETURN_IF_ERROR(CheckName(record));
+        const auto puts = puts_.find(record.key);
+        if (puts != puts_.end()) {
+          const auto unchecked = std::exchange(puts->second, {});
+          if (record.state.created != 0) RETURN_IF_ERROR(CheckValue(*it, record, unchecked));
+        } else if (record.state.created != 0 && !it->writer && it->main > oldest_anchor_) {
+          RETURN_IF_ERROR(CheckName(record));
+        }
       }
     }
     return std::move(found_);
@@ -60,10 +63,10 @@ class CorruptRecordFinder {
     const Operation* write = nullptr;
   };
 
-  // Returns false if the WAL may lack an applied entry between this request and the newer writer.
-  bool IsCompleteAfter(std::size_t position) const {
-    const raftlog::Entry& first = window_[position].entry;
-    const raftlog::Entry& last = window_[*newer_->writer].entry;
+  // Returns false if the WAL may lack an applied entry between the requests at these positions.
+  bool IsComplete(std::size_t older, std::size_t newer) const {
+    const raftlog::Entry& first = window_[older].entry;
+    const raftlog::Entry& last = window_[newer].entry;
     const auto find = [&](const raftlog::Entry& entry) {
       return std::ranges::lower_bound(log_.entries, entry.index, {}, &raftlog::EntryRef::index);
     };
@@ -71,13 +74,19 @@ class CorruptRecordFinder {
            std::cmp_equal(find(last) - find(first), last.index - first.index);
   }
 
-  // Returns true if the revision can be that of the request, with one for each request after it.
-  bool MayHaveWritten(const Put& put, const HeldRecord& record) const {
-    const std::size_t newer = *newer_->writer;
-    return put.position > newer && put.position < end_ &&
-           newer_->main - record.revision.main <= put.position - newer &&
-           (record.revision.main > oldest_anchor_ ||
-            put.write->value.size() >= kShortestDistinctValue);
+  // Returns true if the request is near enough to a neighbour's writer to have written the revision.
+  bool MayHaveWritten(const Put& put, std::uint64_t main) const {
+    const std::size_t at = put.position;
+    if ((newer_ != nullptr && at <= *newer_->writer) ||
+        (older_ != nullptr && at >= *older_->writer)) {
+      return false;
+    }
+    const bool fits_newer = newer_ != nullptr && newer_->main - main <= at - *newer_->writer &&
+                            IsComplete(at, *newer_->writer);
+    const bool is_in_window = main > oldest_anchor_;
+    if (put.write->value.size() < kShortestDistinctValue) return fits_newer && is_in_window;
+    return fits_newer || (is_in_window && main - older_->main <= *older_->writer - at &&
+                          IsComplete(*older_->writer, at));
   }
 
   // A revision that has a writer can differ from it only if the request has kept the value.
@@ -87,8 +96,9 @@ class CorruptRecordFinder {
       return !it.write->keeps_value && it.write->value.size() == LengthIn(record.state.value);
     };
     const auto is_candidate = [&](const Put& it) {
-      return is_similar(it) &&
-             (revision.writer ? it.position > *revision.writer : MayHaveWritten(it, record));
+      if (!is_similar(it)) return false;
+      if (!revision.writer) return MayHaveWritten(it, revision.main);
+      return it.position > *revision.writer && IsComplete(it.position, *revision.writer);
     };
     const auto is_equal = [&](const Put& it) {
       return is_similar(it) && DigestOf(it.write->value) == record.state.value;
@@ -101,7 +111,7 @@ class CorruptRecordFinder {
       const ByteView value = it.write->value;
       const bool is_torn = revision.writer && value.size() >= kShortestDistinctValue &&
                            AsText(*stored).starts_with(AsText(value.first(kComparedPrefix)));
-      if (!(is_torn || DiffersByDamage(*stored, value)) || !IsCompleteAfter(it.position)) continue;
+      if (!is_torn && !DiffersByDamage(*stored, value)) continue;
       found_.push_back({record.revision, it.write->key, value});
       break;
     }
@@ -109,8 +119,9 @@ class CorruptRecordFinder {
   }
 
   Status CheckName(const HeldRecord& record) {
-    for (std::size_t at = *newer_->writer + 1; at < end_; ++at) {
-      const Operation* renamed = nullptr;
+    if (newer_ == nullptr || !IsComplete(*older_->writer, *newer_->writer)) return {};
+    const Operation* renamed = nullptr;
+    for (std::size_t at = *newer_->writer + 1; at < *older_->writer; ++at) {
       ForEachWrite(window_[at].request, [&](const Operation& write) {
         if (write.kind == Operation::Kind::kPut && !write.keeps_value &&
             DiffersByDamage(AsBytes(record.key), AsBytes(write.key)) &&
@@ -118,19 +129,11 @@ class CorruptRecordFinder {
           renamed = &write;
         }
       });
-      if (renamed == nullptr || IsNamedBetween(record.key) || !IsCompleteAfter(end_)) continue;
-      ASSIGN_OR_RETURN(const auto stored, read_value_(record.revision));
-      if (stored) found_.push_back({record.revision, renamed->key, renamed->value});
-      break;
     }
+    if (renamed == nullptr) return {};
+    ASSIGN_OR_RETURN(const auto stored, read_value_(record.revision));
+    if (stored) found_.push_back({record.revision, renamed->key, renamed->value});
     return {};
-  }
-
-  bool IsNamedBetween(std::string_view key) const {
-    const auto between = window_.first(end_).subspan(*newer_->writer + 1);
-    return std::ranges::any_of(between, [&](const WalRequest& it) {
-      return AnyWrite(it.request, [&](const Operation& write) { return write.key == key; });
-    });
   }
 
   const raftlog::Log& log_;
@@ -138,9 +141,9 @@ class CorruptRecordFinder {
   const StoredValueReader& read_value_;
   std::unordered_map<std::string_view, std::vector<Put>> puts_;  // by key, newest first
   std::uint64_t oldest_anchor_ = kLargestRevision;
-  // The nearest revision with a writer from the current one on, and the writer of the next older one.
+  // The nearest revisions that have a writer. The newer one may be the current one.
   const RevisionRecords* newer_ = nullptr;
-  std::size_t end_ = 0;
+  const RevisionRecords* older_ = nullptr;
   std::vector<CorruptRecord> found_;
 };
 

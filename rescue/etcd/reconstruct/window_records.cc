@@ -134,7 +134,9 @@ Status WindowFill::CorrectRecords() {
     std::optional<std::pair<LeafInFile, std::uint32_t>> place;
     RETURN_IF_ERROR(
         sources_.pages.ForEach(revision.main, revision.main, [&](const MergedRecord& it) {
-          if (it.record.revision == revision && it.is_linked) place = {it.source, it.position};
+          // Beside an intact tree, etcd may have overwritten a part of any free page.
+          const bool matters = it.is_linked || !it.source.file->is_tree_trusted;
+          if (it.record.revision == revision && matters) place = {it.source, it.position};
         }));
     if (!place) return std::nullopt;
     ASSIGN_OR_RETURN(const LeafContent leaf, place->first.Read());
