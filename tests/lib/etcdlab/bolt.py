@@ -126,6 +126,13 @@ class Backend:
             raise Unreadable("the keys of the bucket %r are out of order" % name)
         return records
 
+    def levels(self, name):
+        """Returns the height of the tree of a bucket that is not inline."""
+        level, count = [int.from_bytes(self._headers()[name][:8], "little")], 0
+        while level:
+            level, count = _decode_page(self._page(level[0], set()))[0], count + 1
+        return count
+
     def buckets(self):
         """{name: {key: value}}"""
         return {name: self._bucket(name, header) for name, header in self._headers().items()}

@@ -1,4 +1,4 @@
-"""The cases of the campaign: one for each recording, and one that tests the judge."""
+"""The cases of the campaign: one for each recording, and two that test the judge and the recordings."""
 
 import collections
 import functools
@@ -95,6 +95,20 @@ def planted_errors(_bench):
     return f"the model has all {states} states of real etcd, and the judge notices all {errors} planted errors"
 
 
+def variety(_bench):
+    """The recordings must have each kind of history that the mixes draw from."""
+    found = collections.Counter()
+    for recorded in map(recording.Recording, recording.names()):
+        found.update({"a tree of four levels": bolt.Backend(b"".join(recorded.databases[-1].pages)).levels("key") >= 4,
+                      "several WAL segments": len(recorded.segments) > 1,
+                      "a received snapshot": bool(recorded.replaced),
+                      "the commits of a compaction": bool(recorded.compacting),
+                      "the syncs of a defragmentation": bool(recorded.defragmenting)})
+    check(all(found.values()), f"no recording has {[name for name, count in found.items() if not count]}")
+    return ", ".join(f"{count} with {name}" for name, count in found.items())
+
+
 def groups():
     installed = [name for name in recording.names() if name.partition("-")[0] in versions.by_series()]
-    return [{"planted-errors": planted_errors}, *({name: functools.partial(repair_inputs, name=name)} for name in installed)]
+    return [{"planted-errors": planted_errors}, {"variety": variety},
+            *({name: functools.partial(repair_inputs, name=name)} for name in installed)]
