@@ -41,7 +41,7 @@ class CorruptRecordFinder {
     auto older = revisions.begin();
     for (auto it = revisions.begin(); it != revisions.end(); ++it) {
       if (it->writer) newer_ = &*it;
-      while (older != revisions.end() && (older <= it || !older->writer)) ++older;
+      while (older != revisions.end() && (older <= it || !older->is_anchor)) ++older;
       older_ = older != revisions.end() ? &*older : nullptr;
       for (const HeldRecord& record : it->records) {
         // Only the last record of a key matters.
@@ -121,7 +121,7 @@ class CorruptRecordFinder {
   Status CheckName(const HeldRecord& record) {
     if (newer_ == nullptr || !IsComplete(*older_->writer, *newer_->writer)) return {};
     const Operation* renamed = nullptr;
-    for (std::size_t at = *newer_->writer + 1; at < *older_->writer; ++at) {
+    for (std::size_t at = *newer_->writer + 1; at < *older_->writer && renamed == nullptr; ++at) {
       ForEachWrite(window_[at].request, [&](const Operation& write) {
         if (write.kind == Operation::Kind::kPut && !write.keeps_value &&
             DiffersByDamage(AsBytes(record.key), AsBytes(write.key)) &&
@@ -141,7 +141,8 @@ class CorruptRecordFinder {
   const StoredValueReader& read_value_;
   std::unordered_map<std::string_view, std::vector<Put>> puts_;  // by key, newest first
   std::uint64_t oldest_anchor_ = kLargestRevision;
-  // The nearest revisions that have a writer. The newer one may be the current one.
+  // The nearest revision with a writer from the current one on, and the next older anchor. Any other
+  // older match may be by chance, at too new a request.
   const RevisionRecords* newer_ = nullptr;
   const RevisionRecords* older_ = nullptr;
   std::vector<CorruptRecord> found_;
