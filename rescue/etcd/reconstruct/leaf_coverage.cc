@@ -55,11 +55,15 @@ class LeafLinker {
 
   void LinkNeighbours() {
     for (const KeyBranch& branch : scan_.branches) {
-      if (!IsParentOfLeaves(branch)) continue;
+      // All leaves are equally deep. One among branches is stale, and a single one may be.
+      const std::ptrdiff_t surplus = CountLeavesLessBranches(branch);
+      if (surplus <= 0) continue;
       for (std::size_t i = 1; i < branch.children.size(); ++i) {
         const Revision& next = branch.children[i].first;
         KeyLeaf* const leaf = FindFittingLeaf(scan_, branch.children[i - 1], next);
-        if (leaf != nullptr) ExtendTo(next, *leaf);
+        if (leaf == nullptr || (surplus == 1 && MayHideLeaves(NextAfter(leaf->last), next)))
+          continue;
+        ExtendTo(next, *leaf);
       }
     }
   }
@@ -131,14 +135,13 @@ class LeafLinker {
            (inside >= 4 && 2 * inside >= firsts_.size());
   }
 
-  // All leaves are equally deep. One among branches is a stale page, which shows nothing beyond its end.
-  bool IsParentOfLeaves(const KeyBranch& branch) const {
+  std::ptrdiff_t CountLeavesLessBranches(const KeyBranch& branch) const {
     std::ptrdiff_t surplus = 0;
     for (const KeyBranch::Child& child : branch.children) {
       if (FindFittingLeaf(scan_, child, kAfterAllWrites) != nullptr) ++surplus;
       if (FindFittingBranch(scan_, child, kAfterAllWrites) != nullptr) --surplus;
     }
-    return surplus > 0;
+    return surplus;
   }
 
   // The page of a tree's root may hold a branch or a leaf from further down.

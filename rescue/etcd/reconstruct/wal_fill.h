@@ -67,7 +67,7 @@ struct WalFill {
   std::uint64_t consistent_index = 0;
   std::uint64_t last_revision = 0;
   bool has_unknown_end = false;  // The last writes up to the consistent index may be missing.
-  std::vector<WalRequest> other_requests;  // that do not name keys, newest first
+  std::vector<WalRequest> other_requests;  // that name no keys and were not rejected, newest first
   std::uint64_t first_entry_read = 0;      // for `other_requests`
   std::vector<WalCompaction> compactions;  // among `other_requests`, oldest first
   // If the WAL is older than the pages: the last revision that it explains. Otherwise 0.

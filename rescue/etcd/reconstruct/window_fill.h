@@ -102,6 +102,7 @@ class WindowFill {
   std::uint64_t first_revision_ = 0;        // that was read for `revisions_`
   std::vector<Anchor> anchors_;
   std::vector<PendingWrite> writes_;  // oldest first
+  std::set<std::uint64_t> rejected_;  // the entries that alarms or permissions have stopped
   std::optional<KeyHistory> history_;
   std::optional<WalPosition> position_;
   bool leaves_rest_to_etcd_ = false;

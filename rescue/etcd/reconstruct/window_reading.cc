@@ -80,8 +80,9 @@ bool WindowFill::HasAnchorAt(std::uint64_t revision) const {
 }
 
 std::vector<WalRequest> WindowFill::TakeOtherRequests() {
-  std::erase_if(window_, [](const WalRequest& it) {
-    return it.request.MayWrite() && it.request.kind != RequestKind::kLeaseRevoke;
+  std::erase_if(window_, [this](const WalRequest& it) {
+    return (it.request.MayWrite() && it.request.kind != RequestKind::kLeaseRevoke) ||
+           rejected_.contains(it.entry.index);
   });
   return std::move(window_);
 }
@@ -122,6 +123,7 @@ Status WindowFill::ListWrites() {
     write.run_end = run_end;
     const KeyRequest& request = write.request();
     if (request.MayWrite() || GrantsLease(request)) write.is_admitted = admission.Admits(request);
+    if (write.is_admitted.is_no()) rejected_.insert(write.index());
     if (request.kind == RequestKind::kCompaction) {
       compactions_.push_back({write.index(), request.compaction, admission.Admits(request)});
     }
