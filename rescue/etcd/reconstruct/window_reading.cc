@@ -49,8 +49,10 @@ class LeaseStates {
 Status WindowFill::AlignUpTo(std::uint64_t highest) {
   const std::uint64_t records = kFillWindow.changes + kMaxRecordsAhead;
   first_revision_ = sources_.pages.CountBack(highest, records);
+  bool is_tree_trusted = false;
   RETURN_IF_ERROR(sources_.pages.ForEach(first_revision_, highest, [&](const MergedRecord& it) {
     if (it.trust == Trust::kCorrupt) return;
+    is_tree_trusted = is_tree_trusted || it.source.file->is_tree_trusted;
     const std::uint64_t main = it.record.revision.main;
     if (it.is_reused && main > sources_.pages.compacted()) fill_.has_reused_revisions = true;
     if (revisions_.empty() || revisions_.back().main != main) revisions_.emplace_back().main = main;
@@ -59,6 +61,18 @@ Status WindowFill::AlignUpTo(std::uint64_t highest) {
   }));
   std::ranges::reverse(revisions_);
   anchors_ = FindAnchors(window_, revisions_, MatchRevisions(window_, revisions_));
+  // A request that a sound commit has not applied can only repeat one of its records.
+  const auto is_repetition = [&](std::size_t position, std::uint64_t revision) {
+    return is_tree_trusted && window_[position].entry.index > committed_index() &&
+           revision <= sources_.commit.last_revision.value_or(0);
+  };
+  std::erase_if(anchors_,
+                [&](const Anchor& it) { return is_repetition(it.position, it.revision); });
+  for (RevisionRecords& revision : revisions_) {
+    if (!revision.writer || !is_repetition(*revision.writer, revision.main)) continue;
+    revision.writer.reset();
+    revision.is_anchor = false;
+  }
   for (const Anchor& anchor : anchors_) {
     timeline_.AddWrite(window_[anchor.position].entry.index, anchor.revision);
   }
