@@ -59,7 +59,7 @@ Result<UserChanges> ReadUserChanges(const FileView& data, const raftlog::Log& lo
 
 Result<bool> AreUsersStale(const FileView& data, const raftlog::Log& log, std::uint64_t after,
                            const StoredRules& stored) {
-  // An entry in a gap of the WAL may have taken back any earlier change.
+  // An entry in a gap of the WAL may have reverted any earlier change.
   std::uint64_t before = stored.index;
   for (const raftlog::EntryRef& entry : log.entries | std::views::reverse) {
     if (entry.index == before && before > after) --before;

@@ -222,7 +222,7 @@ class LaterChanges {
     changes_.emplace(request.auth_field, change->name, change->permission.key);
   }
 
-  // Returns true if one of them may have taken that request back, or if it may have failed for
+  // Returns true if one of them may have reverted that request, or if it may have failed for
   // lack of a user or a role that one of them adds.
   bool MayInterfereWith(std::uint32_t field, const UserChange& change) const {
     const auto has = [&](std::uint32_t kind, const std::string& name, const std::string& part) {
