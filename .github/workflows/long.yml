@@ -16,8 +16,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        suite: [unit, fuzz, torture, peers, symptoms, runbooks, lives, outages, campaign, disk, terminal,
-                boot, release, stores, clouds, hosts, kubernetes, kubelet]
+        suite: [unit, fuzz, torture, peers, symptoms, runbooks, lives, outages, disk, terminal, boot,
+                release, stores, clouds, hosts, kubernetes, kubelet]
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     # ci.yml explains the container and its environment.

@@ -1,12 +1,11 @@
 """Makes a survivor with a large backend: a real etcd, values of 1 to 4 KiB, killed in work."""
 
-import contextlib
 import os
 import random
 import shutil
 
 from etcdlab import process, versions
-from etcdlab.client import EtcdClient, EtcdError, b64
+from etcdlab.client import EtcdClient, b64
 
 MIB = 1 << 20
 DISTINCT = 4096           # keys that are written with their values; all other revisions repeat them
@@ -20,9 +19,9 @@ def program(name):
     return versions.program(versions.newest("3.5"), name)
 
 
-def provide(work, etcd, mib, keys=0, had_alarm=False):
+def provide(work, etcd, mib, keys=0):
     """The data directory; made unless an earlier run left it. Its member is not alone, so that there is something to rescue."""
-    data_dir = os.path.join(work, "survivor-%d%s%s" % (mib, "-%d" % keys if keys else "", "-alarm" * had_alarm), "etcd")
+    data_dir = os.path.join(work, "survivor-%d%s" % (mib, "-%d" % keys if keys else ""), "etcd")
     if os.path.exists(os.path.join(os.path.dirname(data_dir), "complete")):
         return data_dir
     shutil.rmtree(os.path.dirname(data_dir), ignore_errors=True)
@@ -41,8 +40,6 @@ def provide(work, etcd, mib, keys=0, had_alarm=False):
         fill_distinct(client, mib, keys)
     else:
         fill(client, mib)
-    if had_alarm:
-        reject_some_writes(client)
     # Two peers that never start: the first leaves no quorum, so both in this order.
     client.member_add("http://127.0.0.1:%d" % (base + 2), learner=True)
     client.member_add("http://127.0.0.1:%d" % (base + 3))
@@ -50,17 +47,6 @@ def provide(work, etcd, mib, keys=0, had_alarm=False):
     server.kill()
     open(os.path.join(os.path.dirname(data_dir), "complete"), "w").close()
     return data_dir
-
-
-def reject_some_writes(client):
-    """Writes before, during and after a NOSPACE alarm."""
-    alarm = {"alarm": "NOSPACE", "memberID": client.status()["header"]["member_id"]}
-    for action in ("ACTIVATE", "DEACTIVATE", "GET"):
-        for number in range(50):
-            with contextlib.suppress(EtcdError):
-                client.call("/v3/kv/put", {"key": b64(b"/alarm/%d" % number), "value": b64(action.encode())})
-        client.call("/v3/maintenance/alarm", {"action": action, **alarm})
-    client.call("/v3/maintenance/hash", {})  # This commits the database.
 
 
 def fill_distinct(client, mib, keys):

@@ -10,7 +10,7 @@ import sys
 import time
 
 SLOWEST = 10
-TIERS = ("fuzz", "torture", "peers", "symptoms", "runbooks", "lives", "outages", "campaign", "disk",
+TIERS = ("fuzz", "torture", "peers", "symptoms", "runbooks", "lives", "outages", "disk",
          "terminal", "boot", "release", "stores", "clouds", "hosts", "kubernetes", "kubelet")
 WHY = re.compile(r"\w+Error: |\S+: FAILED:")   # Python's, Catch2's
 

@@ -127,7 +127,7 @@ class DataScanner {
   bool IsSkipped(const std::string& path, const std::string& name) const {
     // Rootless Docker and Podman keep their volumes in .local.
     return (name.starts_with('.') && name != ".local") || compat::Contains(kSkippedNames, name) ||
-           name.ends_with(kOriginalsSuffix) || skipped_.contains(path);
+           skipped_.contains(path);
   }
 
   const FileView& view_;

@@ -6,9 +6,6 @@
 
 namespace rescue::node {
 
-// Ends the name of a directory with a member's files from before a repair. The scan skips it.
-inline constexpr std::string_view kOriginalsSuffix = ".before-repair";
-
 // Paths are those of the view.
 struct ScanResult {
   std::vector<std::string> found;

@@ -59,10 +59,9 @@ etcd::KeyState StateAfter(const Event& event) {
 
 std::shared_ptr<const etcd::KeyIndex> ReadKeys(const Source& source) {
   if (const auto& copy = source.base.copy)
-    return copy->keys.index ? copy->keys.index
-                            : etcd::ReadKeysAndHash(copy->data(), copy->findings,
-                                                    {.through = 0, .as_served = true})
-                                  .keys;
+    return copy->keys.index
+               ? copy->keys.index
+               : etcd::ReadKeysAndHash(copy->data(), copy->findings, {.through = 0}).keys;
   auto keys = ReadSound(source, ReadBackupKeys);
   return keys ? std::make_shared<const etcd::KeyIndex>(*std::move(keys)) : nullptr;
 }

@@ -158,10 +158,8 @@ Result<std::shared_ptr<const DataCopy>> OpenDataCopy(const FileView& files, cons
 
   const etcd::CarriedTail tail = etcd::FindTail(findings, {});
   if (tail.entries > 0 && findings.tail.may_write > 0) {
-    copy->keys = {
-        etcd::ReadKeysAndHash(copy->data(), findings, {.through = tail.through, .as_served = true})
-            .keys,
-        tail.through};
+    copy->keys = {etcd::ReadKeysAndHash(copy->data(), findings, {.through = tail.through}).keys,
+                  tail.through};
   }
   copy->revision = copy->keys.index ? copy->keys.index->revision : findings.backend->revision();
   if (!findings.recovery.is_lossless() || findings.ChangedRevisions() > 0) {

@@ -218,7 +218,7 @@ Status RestoreBuilder::MakeMember(FileSystem& member, const FileView& both) {
     RETURN_IF_ERROR(etcd::PromiseKeys(both, findings, made.plan, promised, known));
   }
   if (source_.base.copy && promised.keys.empty() && !is_linked_) {
-    if (auto keys = etcd::ReadKeysAndHash(both, findings, {.through = 0, .as_served = true}).keys)
+    if (auto keys = etcd::ReadKeysAndHash(both, findings, {.through = 0}).keys)
       promised.keys.push_back(std::move(keys));
   }
   if (made.plan.database.compaction) {

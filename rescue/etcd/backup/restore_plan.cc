@@ -225,7 +225,6 @@ Status AddCopy(const DataCopy& copy, RestorePlan& restore) {
   if (restore.carries_log && copy.damage.empty()) return {};
   etcd::Findings findings = copy.findings;
   findings.node = restore.node;
-  RETURN_IF_ERROR(etcd::NeedRootUser(findings, restore.options));
   restore.options.accept_cut_tail = true;
   restore.options.accepted.insert("survivor-removed");
   ASSIGN_OR_RETURN(auto member, etcd::PlanNewMember(copy.data(), findings, restore.options));

@@ -19,7 +19,6 @@ enum class ProblemKind {
   kPage,       // the page's own content: type, identity, bounds, order of its keys; or unreadable
   kReference,  // the tree: out of bounds, used twice, wrong type for its place, too deep
   kKeyOrder,   // keys of this page outside what the pages above it promise
-  kShape,      // a page that is in order, but that bbolt cannot have written in this place
   kBucket,     // a bucket's header or inline page inside a leaf
   kFreelist,   // the stored list of free pages only: no key is affected, it can be rebuilt
 };
@@ -88,8 +87,6 @@ struct CheckReport {
   // Leaves in use whose overflow pages may hold old content (JudgeValue), at most CheckOptions::max_problems.
   // Only with CheckOptions::records.
   std::vector<std::uint64_t> odd_overflows;
-  // The first keys of the leaves for which CheckOptions::is_gap holds, at most max_problems.
-  std::vector<Bytes> after_gaps;
   // The longest runs of `free` pages, at most CheckOptions::max_free_runs, in ascending order. What
   // hangs below a damaged page cannot be reached, so it counts as free.
   std::vector<PageRun> free_runs;
@@ -109,8 +106,6 @@ struct CheckOptions {
   const ReadableFile* first_pass = nullptr;
   // Read every record, too, in the same pass.
   const RecordRules* records = nullptr;
-  // Is asked for the last key of each leaf in the large bucket, and the first key of the next one.
-  std::function<bool(ByteView last, ByteView next)> is_gap = {};
   // A report on another version of the same file.
   const CheckReport* earlier = nullptr;
   bool keeps_survey = false;       // in the report, at up to 64 bytes for each page

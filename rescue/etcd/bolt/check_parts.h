@@ -42,16 +42,15 @@ class PackedKey {
   std::uint64_t Hash() const;
   // kUnknown when the kept bytes cannot tell: two keys of which one is long share their prefix.
   static KeyOrder Compare(const PackedKey& a, const PackedKey& b);
-  // The whole key, or the start of a long one.
-  ByteView known() const {
-    return std::as_bytes(std::span(bytes_)).first(exact() ? std::size_t{size_} : kPrefix);
-  }
 
  private:
   static constexpr std::size_t kExact = 18;
   static constexpr std::size_t kPrefix = kExact - sizeof(std::uint64_t);
 
   bool exact() const { return size_ <= kExact; }
+  ByteView known() const {
+    return std::as_bytes(std::span(bytes_)).first(exact() ? std::size_t{size_} : kPrefix);
+  }
 
   std::uint16_t size_ = 0;  // bytes of the whole key, at most kMaxKeySize
   std::array<std::uint8_t, kExact> bytes_{};

@@ -55,23 +55,6 @@ struct Small {
   }
 };
 
-TEST_CASE("A page must begin with its parent's key") {
-  TestFile file;
-  const std::uint64_t first = file.Leaf({{"a", "1"}, {"b", "2"}});
-  const std::uint64_t stale = file.Leaf({{"d", "4"}});
-  file.Finish(file.Leaf({TestFile::BucketAt("t", file.Branch({{"a", first}, {"c", stale}}))}));
-  CHECK(HasOnly(MustCheck(file), ProblemKind::kShape, stale, "not the start of the range"));
-}
-
-TEST_CASE("All leaves of a bucket must have the same depth") {
-  TestFile file;
-  const std::uint64_t deep =
-      file.Branch({{"a", file.Leaf({{"a", "1"}})}, {"b", file.Leaf({{"b", "2"}})}});
-  const std::uint64_t root = file.Branch({{"a", deep}, {"c", file.Leaf({{"c", "3"}})}});
-  file.Finish(file.Leaf({TestFile::BucketAt("t", root)}));
-  CHECK(HasOnly(MustCheck(file), ProblemKind::kShape, root, "different depths"));
-}
-
 TEST_CASE("An intact file is clean, with its pages and keys counted") {
   for (const std::uint64_t page_size : {1024U, 4096U, 16384U, 65536U}) {
     CAPTURE(page_size);

@@ -120,46 +120,6 @@ Result<std::optional<LeafDifference>> DiffLeaves(const ReadableFile& file, const
   return slots;
 }
 
-void ForEachInFittingLeaves(const Bucket& bucket, const std::vector<bool>& skipped,
-                            const Bucket::Visitor& visit) {
-  if (bucket.is_inline()) return static_cast<void>(bucket.ForEach(visit));
-  std::vector<TreeSlot> pending = {{bucket.root_page(), {}, {}}};
-  std::set<std::uint64_t> seen;  // A corrupt tree may contain a cycle.
-  Bytes key_space;
-  Bytes value_space;
-  while (!pending.empty()) {
-    const TreeSlot slot = std::move(pending.back());
-    pending.pop_back();
-    if (slot.page < skipped.size() && skipped[slot.page]) continue;
-    const auto page = LoadSlot(bucket.file(), bucket.meta(), slot).value_or(std::nullopt);
-    if (!page || !seen.insert(slot.page).second) continue;
-    if (!page->is_leaf()) {
-      auto children = ChildSlots(*page, slot).value_or(std::vector<TreeSlot>());
-      std::ranges::move(children | std::views::reverse, std::back_inserter(pending));
-      continue;
-    }
-    for (std::uint32_t i = 0; i < page->count(); ++i) {
-      const auto key = page->Key(i, key_space);
-      const auto value = page->Value(i, value_space);
-      if (key && value && !visit(*key, *value, page->At(i).is_bucket)) return;
-    }
-  }
-}
-
-Result<bool> HasFittingPath(const Bucket& bucket, ByteView key) {
-  if (bucket.is_inline()) return true;
-  TreeSlot slot{bucket.root_page(), {}, {}};
-  ASSIGN_OR_RETURN(const auto levels, CountBranchLevels(bucket.file(), bucket.meta(), slot.page));
-  for (int level = 0; levels && level <= *levels; ++level) {
-    ASSIGN_OR_RETURN(const auto page, LoadSlot(bucket.file(), bucket.meta(), slot));
-    if (!page || page->is_leaf()) return page && level == *levels;
-    ASSIGN_OR_RETURN(auto children, ChildSlots(*page, slot));
-    const auto after = std::ranges::upper_bound(children, key, KeyLess, &TreeSlot::from);
-    slot = std::move(after == children.begin() ? *after : *std::prev(after));
-  }
-  return false;
-}
-
 Status ForEachInFileOrder(const ReadableFile& file, const Meta& meta, const Bucket& bucket,
                           const Bucket::Visitor& visit) {
   if (bucket.is_inline()) return bucket.ForEach(visit);

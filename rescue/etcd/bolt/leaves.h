@@ -34,14 +34,6 @@ Result<std::optional<LeafDifference>> DiffLeaves(const ReadableFile& file, const
                                                  std::array<std::uint64_t, 2> root_pages,
                                                  std::size_t max_slots);
 
-// Visits the elements of every leaf that fits its slot, in key order. It passes over the pages that
-// are marked in `skipped`, and over everything that is corrupt or unreadable.
-void ForEachInFittingLeaves(const Bucket& bucket, const std::vector<bool>& skipped,
-                            const Bucket::Visitor& visit);
-
-// Returns whether all pages on the way to `key` fit their slots, and the leaf is as deep as the first.
-Result<bool> HasFittingPath(const Bucket& bucket, ByteView key);
-
 // Visits a bucket level by level, and the pages of each level in the order of the file, until the
 // visitor returns false. A corrupt page ends the walk with an error.
 Status ForEachInFileOrder(const ReadableFile& file, const Meta& meta, const Bucket& bucket,

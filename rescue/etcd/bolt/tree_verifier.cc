@@ -60,27 +60,25 @@ class TreeVerifier {
     if (listed) report_.buckets[index] = std::move(bucket);
   }
 
-  // Returns the number of levels from this page down to its leaves, or 0 if that is not known.
-  int VerifyPage(std::uint64_t page, const Place& place, BucketStatistics& bucket) {
+  void VerifyPage(std::uint64_t page, const Place& place, BucketStatistics& bucket) {
     if (page < 2 || page >= meta_.high_water_mark) {
       Problem(ProblemKind::kReference, place.parent,
               fmt::format("the page points to page {}, outside the valid range 2 to {}", page,
                           meta_.high_water_mark - 1),
               place, bucket);
-      return 0;
+      return;
     }
     if (place.depth >= kMaxTreeDepth || level_ >= kMaxLevels) {
       Problem(ProblemKind::kReference, page,
               fmt::format("is nested more than {} levels deep", level_), place, bucket);
-      return 0;
+      return;
     }
-    if (!Claim(page, place, bucket)) return 0;
+    if (!Claim(page, place, bucket)) return;
     const auto node = Describe(page, place, bucket);
-    if (!node) return 0;
+    if (!node) return;
     ++level_;
-    const int height = VerifyNode(page, *node, place, bucket);
+    VerifyNode(page, *node, place, bucket);
     --level_;
-    return height;
   }
 
   // Takes the page and its continuation for this place of the tree. Every page is taken once at
@@ -193,34 +191,28 @@ class TreeVerifier {
                                         : node.loaded_children[index];
   }
 
-  int VerifyNode(std::uint64_t page, const NodeSummary& node, const Place& place,
-                 BucketStatistics& bucket) {
+  void VerifyNode(std::uint64_t page, const NodeSummary& node, const Place& place,
+                  BucketStatistics& bucket) {
     ++(node.is_leaf ? bucket.leaf_pages : bucket.branch_pages);
     bucket.overflow_pages += node.overflow;
     bucket.depth = std::max(bucket.depth, static_cast<std::uint64_t>(place.depth) + 1);
     if (node.hides_elements && IsLargeBucket(bucket.name))
       Flaw(page, "its header counts fewer elements than it holds");
     if (node.count == 0) {
-      if (place.depth == 0) return 1;  // an empty bucket
+      if (place.depth == 0) return;  // an empty bucket
       Problem(ProblemKind::kReference, page,
               fmt::format("the page is an empty leaf page under page {}", place.parent), place,
               bucket);
-      return 0;
+      return;
     }
-    const bool fits = VerifyLimits(page, node, place, bucket);
+    VerifyLimits(page, node, place, bucket);
     if (!node.is_leaf) {
-      const int height = VerifyChildren(page, node, place, bucket);
-      return fits ? height : 0;
+      VerifyChildren(page, node, place, bucket);
+      return;
     }
     bucket.keys += node.count;
     if (node.has_buckets) VerifyBucketsIn(page, place, bucket);
     if (options_.records != nullptr) VerifyRecordsOf(page, place, bucket);
-    if (options_.is_gap && place.upper.limits() && IsLargeBucket(bucket.name) &&
-        report_.after_gaps.size() < options_.max_problems &&
-        options_.is_gap(node.last.known(), place.upper.key.known())) {
-      report_.after_gaps.push_back(ToBytes(place.upper.key.known()));
-    }
-    return fits ? 1 : 0;
   }
 
   bool IsLargeBucket(std::string_view path) const {
@@ -261,31 +253,30 @@ class TreeVerifier {
 
   // The first and the last key against what the pages above promise. Inside the page the order is
   // known to be right.
-  bool VerifyLimits(std::uint64_t page, const NodeSummary& node, const Place& place,
+  void VerifyLimits(std::uint64_t page, const NodeSummary& node, const Place& place,
                     const BucketStatistics& bucket) {
-    const std::uint64_t earlier_problems = report_.problem_count;
-    if (place.upper.limits() && PackedKey::Compare(node.last, place.upper.key) != KeyOrder::kLess) {
-      const auto last = ExactKey(page, node.count - 1);
-      const auto limit = ExactKey(place.upper.page, place.upper.element);
-      if (!last || !limit || !KeyLess(*last, *limit)) {
+    // bbolt keeps the branch's key equal to the first key, so the hashes decide almost always.
+    if (place.lower.limits() && node.first_hash != place.lower.key.Hash()) {
+      const auto first = ExactKey(page, 0);
+      const auto limit = ExactKey(place.lower.page, place.lower.element);
+      if (first && limit && KeyLess(*first, *limit)) {
         Problem(ProblemKind::kKeyOrder, page,
-                fmt::format("its last key is above the range that branch page {} assigns to it",
-                            place.upper.page),
+                fmt::format("its first key is below the range that branch page {} assigns to it",
+                            place.lower.page),
                 place, bucket);
       }
     }
-    // bbolt stores the first key of every page that it writes in the page's parent (node.go, spill).
-    if (report_.problem_count == earlier_problems && place.lower.limits() &&
-        node.first_hash != place.lower.key.Hash()) {
-      const auto first = ExactKey(page, 0);
-      const auto limit = ExactKey(place.lower.page, place.lower.element);
-      const bool is_below = first && limit && KeyLess(*first, *limit);
-      Problem(is_below ? ProblemKind::kKeyOrder : ProblemKind::kShape, page,
-              fmt::format("its first key is {} the range that branch page {} assigns to it",
-                          is_below ? "below" : "not the start of", place.lower.page),
+    if (!place.upper.limits()) return;
+    const KeyOrder order = PackedKey::Compare(node.last, place.upper.key);
+    if (order == KeyOrder::kLess) return;
+    const auto last = ExactKey(page, node.count - 1);
+    const auto limit = ExactKey(place.upper.page, place.upper.element);
+    if (last && limit && !KeyLess(*last, *limit)) {
+      Problem(ProblemKind::kKeyOrder, page,
+              fmt::format("its last key is above the range that branch page {} assigns to it",
+                          place.upper.page),
               place, bucket);
     }
-    return report_.problem_count == earlier_problems;
   }
 
   // Nothing when the page has become unreadable; that is a problem of its own only for the report
@@ -299,25 +290,16 @@ class TreeVerifier {
     return ToBytes(*key);
   }
 
-  // bbolt adds and removes levels only at the root, so all leaves have the same depth.
-  int VerifyChildren(std::uint64_t page, const NodeSummary& node, const Place& place,
-                     BucketStatistics& bucket) {
-    int height = 0;
-    std::optional<Place> uneven;  // the first child that differs from those before it
+  void VerifyChildren(std::uint64_t page, const NodeSummary& node, const Place& place,
+                      BucketStatistics& bucket) {
     for (std::uint32_t i = 0; i < node.count; ++i) {
       Place below;
       below.parent = page;
       below.depth = place.depth + 1;
       below.lower = {page, i, Child(node, i).key};
       below.upper = i + 1 < node.count ? Bound{page, i + 1, Child(node, i + 1).key} : place.upper;
-      const int child = VerifyPage(Child(node, i).child(), below, bucket);
-      if (height == 0) height = child;
-      if (child != 0 && child != height && !uneven) uneven = below;
+      VerifyPage(Child(node, i).child(), below, bucket);
     }
-    if (!uneven) return height == 0 ? 0 : height + 1;
-    Problem(ProblemKind::kShape, page, "the leaves below it have different depths", *uneven,
-            bucket);
-    return 0;
   }
 
   void VerifyBucketsIn(std::uint64_t page, const Place& place, BucketStatistics& bucket) {

@@ -161,9 +161,8 @@ Status MemberKeyReader::ReplayTail() {
     space.Take(grant, {});
   }
   before_.MoveInto(space);
-  StoredRules rules = RulesOf(backend);
-  std::ranges::copy(findings_.AlarmsClearedAhead(), std::back_inserter(rules.alarms));
-  space.admission() = Admission(rules);
+  ASSIGN_OR_RETURN(space.admission(), Admission::After(data_, *findings_.log,
+                                                       backend.consistent_index, RulesOf(backend)));
   return Replay(std::move(space), backend.consistent_index);
 }
 
@@ -288,8 +287,7 @@ KeysAndHash ReadKeysAndHash(const FileView& data, const Findings& findings,
   };
   if (findings.backend) RetryRead(read_database, kAttemptsForDatabase);
   const bool lacks_records =
-      read.keys ? read.keys->is_corrupt && findings.amends.empty() && !reading.as_served
-                : !findings.backend;
+      read.keys ? read.keys->is_corrupt && findings.amends.empty() : !findings.backend;
   if (!lacks_records) return read;
   KeysAndHash replayed = MemberKeyReader(files, findings, reading).ReplayWal();
   replayed.hash = read.hash;

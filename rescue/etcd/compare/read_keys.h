@@ -19,8 +19,6 @@ struct KeyReading {
   std::optional<std::uint64_t> through = {};
   std::uint64_t after = 0;  // The database's records up to this revision are skipped.
   std::function<void(const WrittenRecord&)> on_logged_write = {};
-  // etcd starts from the database, even if it lacks records that the whole WAL would give.
-  bool as_served = false;
 };
 struct KeysAndHash {
   std::shared_ptr<KeyIndex> keys;

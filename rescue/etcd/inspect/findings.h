@@ -10,7 +10,6 @@
 #include "rescue/etcd/inspect/wal_check.h"
 #include "rescue/etcd/inspect/wal_continuity.h"
 #include "rescue/etcd/mvcc/backend.h"
-#include "rescue/etcd/mvcc/check_result.h"
 #include "rescue/etcd/mvcc/version_gaps.h"
 #include "rescue/etcd/raftlog/log.h"
 #include "rescue/etcd/raftlog/snap.h"
@@ -59,7 +58,6 @@ struct Recovery {
   DatabaseLoss loss;
   std::optional<SupplementUse> supplement;
   GapRemoval gaps;  // Its edits follow Findings::amends, and the findings do not reflect them.
-  bool has_consecutive_versions = false;  // The audit has read all records, and found no gap.
   std::string zeroed_key;  // An earlier rescue has overwritten a sector of its value with zeros.
 
   bool is_corrupt() const { return !cause.empty() && !is_only_behind; }
@@ -125,9 +123,7 @@ struct Findings {
   std::uint64_t applied_requests = 0;
   // Whether the log continues the backend; absent when either cannot be read.
   std::optional<HistoryVerdict> history;
-  std::vector<Mismatch> mismatches;  // between the two; not in a quick inspection
-  // Whether those comparisons have covered everything, apart from what they have found.
-  CheckResult wal_coverage = CheckResult::Inconclusive("it was not compared with the WAL");
+  std::vector<Mismatch> mismatches;           // between the two; not in a quick inspection
   std::optional<FullReplay> full_replay;      // of a short WAL, if all pages were checked
   std::set<std::string> torn_values;          // their keys (overflow_check.h)
   std::uint64_t confirmed_revisions = 0;      // whose values are the same in the WAL
@@ -167,8 +163,6 @@ struct Findings {
     return recovery.method == Recovery::Method::kPageScan || !recovery.is_lossless() ||
            !mismatches.empty();
   }
-  // Returns 0 if the pages were not checked.
-  std::uint64_t CountRecords() const;
   // Revisions that a replay of the whole WAL finds changed.
   std::uint64_t ChangedRevisions() const { return full_replay ? full_replay->changed : 0; }
   // Cluster version, from the backend, else the newest .snap, else the log; "" when unknown.
@@ -188,9 +182,6 @@ struct Findings {
   std::uint64_t CommitIndex() const;
   // The first request that sets an alarm which is not set yet; nullptr: none does.
   const AlarmAt* NextAlarm() const;
-  // Returns the alarms that were set at the consistent index, but are gone from the database. etcd
-  // 3.4 stores the end of an alarm without advancing that index.
-  std::vector<Alarm> AlarmsClearedAhead() const;
   // The newest log entry from which on this member, or one before it, led alone because the others were
   // removed by force; 0: none. Revisions may have been raised there.
   std::uint64_t LedAloneFrom() const;
@@ -213,9 +204,6 @@ std::string DescribeOlderWal(const Findings& findings);
 // the first one, or an empty string.
 std::string FindCorruptStructure(const Findings& findings);
 std::string FindWrongContent(const Findings& findings);
-
-// Returns true if records are missing between two keys of the key bucket, or the second is a bump.
-bool IsGapBetween(std::uint64_t compacted, ByteView last_key, ByteView next_key);
 
 // Returns true if the database has damage on which etcd exits.
 bool HasFatalDamage(const Findings& findings);

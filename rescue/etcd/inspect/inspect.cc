@@ -4,7 +4,6 @@
 #include "rescue/common/base/watched_view.h"
 #include "rescue/common/edit/overlay.h"
 #include "rescue/etcd/bolt/meta.h"
-#include "rescue/etcd/inspect/commit_checks.h"
 #include "rescue/etcd/inspect/destroyed_values.h"
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/inspect/kept_pages.h"
@@ -80,7 +79,6 @@ void CheckBackend(const FileView& data, const FileView& unwatched, const Inspect
   check_options.keeps_survey = true;
   if (first_pass) check_options.first_pass = first_pass->get();
   check_options.records = &kRecordRules;
-  check_options.is_gap = std::bind_front(IsGapBetween, findings.backend->compacted);
   check_options.max_problems = kMostProblems;
   check_options.progress = options.progress;
   Keep(file ? bolt::Check(**file, check_options) : Fail(file.error()), findings.check,
@@ -325,12 +323,6 @@ void PrepareForReuse(const FileView& data, const std::optional<DataVersion>& bef
 
 }  // namespace
 
-std::uint64_t Findings::CountRecords() const {
-  if (!check) return 0;
-  const auto keys = std::ranges::find(check->buckets, kKeyBucket, &bolt::BucketStatistics::name);
-  return keys == check->buckets.end() ? 0 : keys->keys;
-}
-
 const Error* Findings::Unknown() const {
   for (const auto* error : {&read_error, &backend_error, &log_error}) {
     if (*error && (*error)->kind != ErrorKind::kDataDamaged) return &**error;
@@ -394,18 +386,6 @@ const AlarmAt* Findings::NextAlarm() const {
     return at.request.activate && !(backend && compat::Contains(backend->alarms, at.request.alarm));
   });
   return next == alarm_requests.end() ? nullptr : &*next;
-}
-
-std::vector<Alarm> Findings::AlarmsClearedAhead() const {
-  if (MinorVersion() != 3004) return {};
-  std::vector<Alarm> cleared = applied_alarms;
-  std::erase_if(cleared, [&](const Alarm& alarm) {
-    return compat::Contains(backend->alarms, alarm) ||
-           std::ranges::none_of(alarm_requests, [&](const AlarmAt& at) {
-             return at.request.deactivate && at.request.alarm == alarm;
-           });
-  });
-  return cleared;
 }
 
 std::uint64_t Findings::LedAloneFrom() const {

@@ -36,8 +36,7 @@ Result<OnlineVerdict> CompareOneCommit(const FileView& data, const Findings& qui
 }
 
 // A page that etcd is overwriting looks corrupt, too, so the same symptom has to be found twice.
-Result<CheckResult> CheckPagesTwice(const FileView& data, const Findings& quick,
-                                    OnlineVerdict& verdict) {
+Status CheckPagesTwice(const FileView& data, const Findings& quick, OnlineVerdict& verdict) {
   Findings now;
   now.backend_path = quick.backend_path;
   now.backend = Backend();
@@ -47,17 +46,16 @@ Result<CheckResult> CheckPagesTwice(const FileView& data, const Findings& quick,
     ASSIGN_OR_RETURN(std::string damage, FindDamage(data, now.backend_path, &now.check));
     if (!damage.empty()) {
       verdict.is_fatal = !now.check || HasFatalDamage(now);
-      return CheckResult::Failed(std::move(damage));
+    } else {
+      ASSIGN_OR_RETURN(now.torn_values, FindTornValues(data, now));
+      damage = FindWrongContent(now);
+      if (damage.empty()) break;
+      if (damage != std::exchange(earlier, damage)) continue;
     }
-    ASSIGN_OR_RETURN(now.torn_values, FindTornValues(data, now));
-    damage = FindWrongContent(now);
-    // FindDamage can look again only at the problems that the check has listed.
-    const bool has_seen_all = now.check && now.check->problem_count == now.check->problems.size();
-    if (damage.empty() && has_seen_all) return CheckResult::Passed();
-    if (damage.empty()) break;
-    if (damage == std::exchange(earlier, damage)) return CheckResult::Failed(std::move(damage));
+    verdict.damage = std::move(damage);
+    break;
   }
-  return CheckResult::Inconclusive("etcd kept rewriting its pages");
+  return {};
 }
 
 }  // namespace
@@ -72,9 +70,7 @@ Result<OnlineVerdict> CheckBesideEtcd(const FileView& data, const Findings& find
     return !verdict.confirmed_values.empty();
   };
   if (findings.log) RetryRead(compare, kMaxOnlineComparisons);
-  ASSIGN_OR_RETURN(const CheckResult pages, CheckPagesTwice(data, findings, verdict));
-  if (pages.has_failed()) verdict.damage = pages.reason();
-  if (pages.is_inconclusive()) verdict.confirmed_values.clear();
+  RETURN_IF_ERROR(CheckPagesTwice(data, findings, verdict));
   if (verdict.damage.empty()) verdict.damage = findings.recovery.cause;
   return verdict;
 }

@@ -10,7 +10,7 @@ struct OnlineVerdict {
   std::string damage;     // one line; empty if none was found
   bool is_fatal = false;  // etcd will exit on it
   // As DescribeConfirmedValues returns it. Empty if etcd kept rewriting the database, so that it
-  // could not be checked, or compared with the WAL.
+  // could not be compared with the WAL.
   std::string confirmed_values = {};
   bool has_failed_guards = false;  // as in HistoryVerdict
 };

@@ -8,6 +8,8 @@
 namespace rescue::etcd {
 namespace {
 
+// If more values than this end in zeros, the clients pad their data. That is no reason to scan the file.
+constexpr std::size_t kMaxZeroedValues = 64;
 // A torn value still has its start, which lies in the page of its key.
 constexpr std::size_t kComparedStart = 16;
 
@@ -73,17 +75,12 @@ Status CompareWithCopies(const ReadableFile& file, const bolt::CheckReport& chec
 
 }  // namespace
 
-bool HasManyPaddedValues(const Findings& findings) {
-  constexpr std::size_t kMaxSuspectLeaves = 64;
-  return findings.check && findings.check->odd_overflows.size() > kMaxSuspectLeaves;
-}
-
 Result<std::set<std::string>> FindTornValues(const FileView& data, const Findings& findings) {
   std::set<std::string> keys;
   if (!findings.check || findings.check->odd_overflows.empty()) return keys;
   ASSIGN_OR_RETURN(const auto file, data.Open(findings.backend_path));
   ASSIGN_OR_RETURN(SuspectValues suspects, ReadSuspects(*file, *findings.check));
-  if (HasManyPaddedValues(findings)) {
+  if (suspects.size() > kMaxZeroedValues) {
     std::erase_if(suspects, [](const auto& it) { return !it.second.is_corrupt; });
   }
   if (findings.log) RETURN_IF_ERROR(CompareWithWal(data, *findings.log, suspects));

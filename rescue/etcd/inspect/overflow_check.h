@@ -7,11 +7,7 @@
 
 namespace rescue::etcd {
 
-// Returns true if so many values end in zeros that the clients seem to pad their data. Only a scan
-// of all pages can then tell which of them are torn.
-bool HasManyPaddedValues(const Findings& findings);
-
-// Returns the keys that have such a value. Of many padded ones, it has only those that do not decode.
+// Returns the keys that have such a value.
 Result<std::set<std::string>> FindTornValues(const FileView& data, const Findings& findings);
 
 }  // namespace rescue::etcd

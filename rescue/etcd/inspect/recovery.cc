@@ -1,21 +1,13 @@
-// The first of these candidates that qualifies is the state that a rescue starts from:
-//
-//   1. the newest commit, if it has passed every check (commit_checks.h)
-//   2. the previous commit, if the newest has failed, and this one passes the checks and the audit
-//   3. the newest commit with the WAL after a hole, if a scan of all pages confirms it
-//   4. the reconstruction from all pages and the WAL, if that is better than the newest commit
-//   5. the newest commit after all
-//
-// For the last three, the audit (audit.h) names every key that the state lacks without a reason.
 #include "rescue/etcd/inspect/recovery.h"
 
 #include "rescue/common/edit/overlay.h"
-#include "rescue/etcd/inspect/audit.h"
-#include "rescue/etcd/inspect/commit_checks.h"
+#include "rescue/etcd/bolt/meta.h"
 #include "rescue/etcd/inspect/identity.h"
+#include "rescue/etcd/inspect/overflow_check.h"
 #include "rescue/etcd/inspect/startup_simulator.h"
 #include "rescue/etcd/inspect/tail_revisions.h"
 #include "rescue/etcd/mvcc/bump.h"
+#include "rescue/etcd/mvcc/commit_diff.h"
 #include "rescue/etcd/mvcc/wal_interpreter.h"
 #include "rescue/etcd/reconstruct/reconstruct.h"
 
@@ -64,282 +56,274 @@ std::optional<LoggedMembers> ReplayWithoutDatabase(Findings findings, std::uint6
   return LoggedMembers{state->store.members, state->store.removed, state->voters, state->learners};
 }
 
-struct RecoverySources {
-  const FileView& data;
-  const FileView& unwatched;
-  const Supplement& supplement;
-  const InspectEdited& inspect;
-};
+class Recoverer {
+ public:
+  Recoverer(const FileView& data, const FileView& unwatched, Findings found,
+            const Supplement& supplement, const InspectEdited& inspect)
+      : data_(data),
+        unwatched_(unwatched),
+        found_(std::move(found)),
+        supplement_(supplement),
+        inspect_(inspect) {}
 
-// The newest commit, with the result of its checks.
-struct NewestCommit {
-  Findings findings;
-  CheckResult checks;
-
-  bool is_well_formed() const { return FindCorruptStructure(findings).empty(); }
-  // Nothing speaks against it, although a check may have been inconclusive.
-  bool is_unsuspected() const { return !checks.has_failed() && !MayHaveNewerPages(findings); }
-  bool has_flaws() const { return findings.check && !findings.check->flaws.empty(); }
-};
-using CandidateState = Result<std::optional<Findings>>;
-
-// A running etcd reuses pages all the time, so they prove nothing. No plan is written from such
-// findings, because the files are inspected again under the locks.
-bool HasEtcdCommitted(const RecoverySources& sources, const Findings& findings) {
-  const auto file = sources.unwatched.Open(findings.backend_path);
-  const auto now = file ? bolt::Database::Open(**file) : Fail(file.error());
-  return now && now->meta() != findings.backend->meta;
-}
-
-Result<NewestCommit> JudgeNewest(const RecoverySources& sources, Findings found) {
-  ASSIGN_OR_RETURN(CheckResult checks, CheckCommit(sources.data, found));
-  if (!checks.has_failed()) checks.Add(CheckAgainstPrevious(sources.unwatched, found));
-  return NewestCommit{std::move(found), std::move(checks)};
-}
-
-bool NeedsNoRecovery(const RecoverySources& sources, const NewestCommit& newest) {
-  return !sources.supplement.open &&
-         (newest.checks.has_passed() ||
-          (newest.is_unsuspected() && HasEtcdCommitted(sources, newest.findings)));
-}
-
-Result<AuditResult> AuditState(const RecoverySources& sources, const NewestCommit& newest,
-                               const Findings& state) {
-  return Audit({sources.data, sources.unwatched, !newest.checks.has_failed()}, state);
-}
-
-Recovery RecoveryBy(Recovery::Method method, const NewestCommit& newest) {
-  const Findings& found = newest.findings;
-  Recovery recovery;
-  recovery.method = method;
-  recovery.cause = newest.checks.reason();
-  recovery.is_fatal = HasFatalDamage(found);
-  recovery.original_check = found.check;
-  if (found.ConsistentIndex() <= found.LastIndex())
-    recovery.applied_index = found.ConsistentIndex();
-  return recovery;
-}
-
-// Returns true if etcd's replay from the previous commit gives what etcd had before.
-Result<bool> IsReplayFaithful(const FileView& data, const Findings& found,
-                              const Findings& previous) {
-  // The pages of the newest commit still show the outcome of such a write.
-  ASSIGN_OR_RETURN(const bool may_reject,
-                   MayRejectOnReplay(data, previous,
-                                     found.backend ? found.ConsistentIndex() : found.LastIndex()));
-  ASSIGN_OR_RETURN(const bool was_bumped, WasRaisedSince(data, previous));
-  return !may_reject &&
-         !(was_bumped && LastEntryBeforeRescue(*found.log) >= previous.ConsistentIndex());
-}
-
-CandidateState TryPreviousCommit(const RecoverySources& sources, const NewestCommit& newest) {
-  const Findings& found = newest.findings;
-  if (!newest.checks.has_failed() || MayHaveNewerPages(found) || !found.log) return std::nullopt;
-  // Its pages are free, so a read error there is no reason to stop.
-  const auto file = sources.unwatched.Open(found.backend_path);
-  const auto commit =
-      file ? ReadPreviousCommit(sources.unwatched, **file, found.backend_path) : std::nullopt;
-  if (!commit || !found.log->CanReplayAfter(commit->backend.consistent_index)) return std::nullopt;
-  ASSIGN_OR_RETURN(Findings previous,
-                   sources.inspect(found, {commit->edit},
-                                   RecoveryBy(Recovery::Method::kPreviousCommit, newest)));
-  if (previous.amends.empty()) return previous;  // A snapshot from the leader replaces it.
-  ASSIGN_OR_RETURN(const CheckResult checks, CheckCommit(sources.data, previous));
-  if (!checks.has_passed()) return std::nullopt;
-  ASSIGN_OR_RETURN(const bool is_faithful, IsReplayFaithful(sources.data, found, previous));
-  if (!is_faithful) return std::nullopt;
-  ASSIGN_OR_RETURN(const AuditResult audit, AuditState(sources, newest, previous));
-  if (!audit.unexplained.names.empty()) return std::nullopt;
-  previous.missing_bytes = found.missing_bytes;
-  previous.backend->meta_problem =
-      "the last commit was only partly written: " + newest.checks.reason();
-  return previous;
-}
-
-// A sound database needs none of the entries that it has applied, so the WAL can go on after a
-// hole in those. The power cut that made the hole may also have torn the database, so it must
-// agree with the entries on both sides of the hole, and with a scan of its pages.
-CandidateState TryResumedWal(const RecoverySources& sources, const NewestCommit& newest) {
-  const Findings& found = newest.findings;
-  if (newest.checks.has_failed() || found.entries_after_end.empty()) return std::nullopt;
-  if (found.ConsistentIndex() <= found.LastIndex()) return std::nullopt;
-  // The only proof of a value that looks torn may have been in the hole.
-  if (!found.check || !found.check->odd_overflows.empty()) return std::nullopt;
-  Recovery recovery;
-  recovery.resumes_wal = true;
-  ASSIGN_OR_RETURN(Findings resumed, sources.inspect(found, {}, std::move(recovery)));
-  if (!resumed.recovery.resumes_wal || !FindWrongContent(resumed).empty()) return std::nullopt;
-  ASSIGN_OR_RETURN(const auto scan, Reconstruct(AsDamagedMember(sources.data, resumed)));
-  if (!scan || scan->may_have_diverged || scan->changes_keys || !scan->loss.gaps.empty()) {
-    return std::nullopt;
+  Result<Findings> Run() {
+    // The pages of the previous commit are free, so a read error there is no reason to stop.
+    if (const auto file = unwatched_.Open(found_.backend_path)) {
+      previous_ = ReadPreviousCommit(unwatched_, **file, found_.backend_path);
+    }
+    RETURN_IF_ERROR(FindCause());
+    const bool is_suspect = !cause_.empty();
+    // A difference between the commits may be the fault of the previous one.
+    if (!is_suspect) cause_ = CompareCommits();
+    if (SeemsIntact() && !supplement_.open) return std::move(found_);
+    if (!cause_.empty() && !MayHaveNewerPages()) {
+      ASSIGN_OR_RETURN(auto previous, TryPreviousCommit());
+      if (previous) return *std::move(previous);
+    }
+    if (!found_.check && !found_.backend_error) {
+      ASSIGN_OR_RETURN(found_, inspect_(found_, {}, {}));
+      RETURN_IF_ERROR(FindCause());
+      // A running etcd may have completed what looked like damage.
+      if (SeemsIntact() && !supplement_.open) return std::move(found_);
+    }
+    ASSIGN_OR_RETURN(auto resumed, TryResumedWal());
+    if (resumed) return *std::move(resumed);
+    ASSIGN_OR_RETURN(auto reconstructed, TryReconstruction(is_suspect));
+    if (reconstructed) return *std::move(reconstructed);
+    NoteWhatRemains();
+    return std::move(found_);
   }
-  // A disk that has dropped writes may have torn any value that nothing confirms. A destroyed
-  // sector explains the hole, which is then no sign of that.
-  const auto wal = sources.data.Open(found.log->end.path);
-  const AffectedKeys& keys = scan->loss.keys;
-  const bool is_sector_destroyed = wal && !(*wal)->destroyed().empty();
-  if (keys.names.size() > (is_sector_destroyed ? keys.Count(Harm::kUnverified) : 0)) {
-    return std::nullopt;
+
+ private:
+  // Where the WAL cannot replay what came after a commit, the pages may be all that is left of it.
+  // Nor does such a WAL confirm that the commit is complete.
+  bool MayHaveNewerPages() const {
+    return WalHasLostWrites(found_) || (found_.log && !found_.other_databases.empty() &&
+                                        !found_.log->CanReplayAfter(found_.ConsistentIndex()));
   }
-  return resumed;
-}
 
-Result<std::optional<Reconstruction>> ScanPagesAndWal(const RecoverySources& sources,
-                                                      const NewestCommit& newest) {
-  std::unique_ptr<ReadableFile> other;
-  if (sources.supplement.open) {
-    ASSIGN_OR_RETURN(other, sources.supplement.open());
+  bool SeemsIntact() const { return cause_.empty() && !MayHaveNewerPages(); }
+  bool HasFlaws() const { return found_.check && !found_.check->flaws.empty(); }
+
+  bool WalContinuesPrevious() const {
+    return previous_ && found_.log &&
+           found_.log->CanReplayAfter(previous_->backend.consistent_index);
   }
-  Findings found = newest.findings;
-  // etcd applies the later entries above the bump, so they explain nothing below it.
-  if (newest.is_unsuspected() && found.backend->latest_is_marker && found.log) {
-    std::erase_if(found.log->entries,
-                  [&](const raftlog::EntryRef& it) { return it.index > found.ConsistentIndex(); });
+
+  Status FindCause() {
+    ASSIGN_OR_RETURN(found_.torn_values, FindTornValues(data_, found_));
+    std::string cause = FindCorruptStructure(found_);
+    if (cause.empty()) cause = FindWrongContent(found_);
+    if (!cause.empty()) cause_ = std::move(cause);
+    return {};
   }
-  DamagedMember member = AsDamagedMember(sources.data, found);
-  member.is_tree_trusted = newest.is_unsuspected();
-  ASSIGN_OR_RETURN(auto scan, Reconstruct(member, std::move(other)));
-  if (scan && scan->supplement) scan->supplement->name = sources.supplement.name;
-  return scan;
-}
 
-// A well-formed database is replaced only if the evidence agrees on something better. It may
-// differ from the WAL because it has another history.
-bool IsImprovement(const Reconstruction& scan, const NewestCommit& newest) {
-  if (!newest.is_well_formed() || newest.findings.backend->users.LackRoot()) return true;
-  if (scan.may_have_diverged) return false;
-  if (scan.supplement && !scan.supplement->taken.empty()) return true;
-  if (newest.checks.has_passed()) return false;
-  if (scan.changes_keys || !scan.loss.gaps.empty() || newest.has_flaws()) return true;
-  return newest.checks.has_failed() && (scan.changes_end || scan.changes_users) &&
-         !scan.loss.has_gaps;
-}
+  // Returns why etcd cannot have made one commit from the other, or an empty string.
+  std::string CompareCommits() const {
+    if (!WalContinuesPrevious()) return {};
+    const Backend& newest = *found_.backend;
+    const Backend& previous = previous_->backend;
+    // The commit of a rescue bumps the revision or repairs records, which etcd's commits never do.
+    if (newest.latest_is_marker || (previous.latest_is_marker && previous.latest > newest.latest)) {
+      return {};
+    }
+    const auto file = unwatched_.Open(found_.backend_path);
+    if (!file) return {};
+    const auto change = [&](const Backend& newer, const Backend& older) {
+      return FindImpossibleChange(bolt::Database::WithRoot(**file, newer.meta),
+                                  bolt::Database::WithRoot(**file, older.meta), **file)
+          .value_or("");
+    };
+    if (previous.consistent_index <= newest.consistent_index) return change(newest, previous);
+    // Either the newest root page is stale, or an interrupted commit has reused the previous one.
+    // Neither does harm if etcd can start from the newest tree.
+    const auto* const snapshot = found_.log->newest_mark();
+    const bool can_start = (snapshot == nullptr || snapshot->index <= newest.consistent_index) &&
+                           found_.log->CanReplayAfter(newest.consistent_index);
+    if (can_start && change(previous, newest).empty()) return {};
+    return "the database's last commit holds older data than the previous commit";
+  }
 
-void AddMismatches(std::span<const Mismatch> mismatches, DatabaseLoss& loss) {
-  for (const Mismatch& mismatch : mismatches) loss.writes += mismatch.writes;
-  loss.has_gaps = loss.has_gaps || !mismatches.empty();
-}
+  Recovery RecoveryBy(Recovery::Method method) const {
+    Recovery recovery;
+    recovery.method = method;
+    recovery.cause = cause_;
+    recovery.is_fatal = HasFatalDamage(found_);
+    recovery.original_check = found_.check;
+    if (found_.ConsistentIndex() <= found_.LastIndex()) {
+      recovery.applied_index = found_.ConsistentIndex();
+    }
+    return recovery;
+  }
 
-// The writes that the result lacks are in its loss already, and are no sign of another history.
-void IgnoreMeasuredGaps(Findings& findings) {
-  findings.history = {.answer = Continuity::kContinues,
-                      .reason = "the database was reconstructed with this WAL"};
-  findings.mismatches.clear();
-  findings.full_replay.reset();
-  if (std::exchange(findings.has_skipped, false)) findings.newer_past.clear();
-}
+  Result<std::optional<Findings>> TryPreviousCommit() const {
+    if (!WalContinuesPrevious()) return std::nullopt;
+    ASSIGN_OR_RETURN(Findings previous, inspect_(found_, {previous_->edit},
+                                                 RecoveryBy(Recovery::Method::kPreviousCommit)));
+    if (previous.amends.empty()) return previous;
+    if (!FindCorruptStructure(previous).empty() || !FindWrongContent(previous).empty()) {
+      return std::nullopt;
+    }
+    ASSIGN_OR_RETURN(const auto torn_values, FindTornValues(*previous_->view, previous));
+    if (!torn_values.empty()) return std::nullopt;
+    // The pages of the newest commit still show the outcome of such a write.
+    ASSIGN_OR_RETURN(
+        const bool may_reject,
+        MayRejectOnReplay(data_, previous,
+                          found_.backend ? found_.ConsistentIndex() : found_.LastIndex()));
+    if (may_reject) return std::nullopt;
+    // The WAL has to be able to write every revision that the newest commit shows.
+    const std::uint64_t reachable =
+        std::max<std::uint64_t>(previous.backend->latest.main, 1) + previous.tail.may_write;
+    if (found_.backend && found_.backend->latest.main > reachable &&
+        (found_.ConsistentIndex() > found_.LastIndex() || LogIsForeign(found_))) {
+      return std::nullopt;
+    }
+    ASSIGN_OR_RETURN(const bool was_bumped, WasRaisedSince(data_, previous));
+    if (was_bumped && LastEntryBeforeRescue(*found_.log) >= previous.ConsistentIndex()) {
+      return std::nullopt;
+    }
+    previous.missing_bytes = found_.missing_bytes;
+    previous.backend->meta_problem = "the last commit was only partly written: " + cause_;
+    return previous;
+  }
 
-CandidateState TryReconstruction(const RecoverySources& sources, const NewestCommit& newest,
-                                 Reconstruction scan) {
-  const Findings& found = newest.findings;
-  Recovery recovery = RecoveryBy(Recovery::Method::kPageScan, newest);
-  if (!newest.checks.has_failed()) {
-    const auto& after_end = found.entries_after_end;
-    recovery.is_only_behind =
-        !after_end.empty() && after_end.back().index > found.ConsistentIndex();
-    if (recovery.is_only_behind) {
+  // A sound database needs none of the entries that it has applied, so the WAL can go on after a
+  // hole in those. The power cut that made the hole may also have torn the database, so it must
+  // agree with the entries on both sides of the hole, and with a scan of its pages.
+  Result<std::optional<Findings>> TryResumedWal() const {
+    if (!cause_.empty() || found_.entries_after_end.empty()) return std::nullopt;
+    if (found_.ConsistentIndex() <= found_.LastIndex()) return std::nullopt;
+    // The only proof of a value that looks torn may have been in the hole.
+    if (!found_.check || !found_.check->odd_overflows.empty()) return std::nullopt;
+    Recovery recovery;
+    recovery.resumes_wal = true;
+    ASSIGN_OR_RETURN(Findings resumed, inspect_(found_, {}, std::move(recovery)));
+    if (!resumed.recovery.resumes_wal || !FindWrongContent(resumed).empty()) return std::nullopt;
+    ASSIGN_OR_RETURN(const auto scan, Reconstruct(AsDamagedMember(data_, resumed)));
+    if (!scan || scan->may_have_diverged || scan->changes_keys || !scan->loss.gaps.empty()) {
+      return std::nullopt;
+    }
+    // A disk that has dropped writes may have torn any value that nothing confirms.
+    const AffectedKeys& keys = scan->loss.keys;
+    const std::uint64_t harmless = IsWalSectorDestroyed() ? keys.Count(Harm::kUnverified) : 0;
+    if (keys.names.size() > harmless) return std::nullopt;
+    return resumed;
+  }
+
+  // Such a sector explains the hole, which is then no sign of dropped writes.
+  bool IsWalSectorDestroyed() const {
+    const auto file = data_.Open(found_.log->end.path);
+    return file && !(*file)->destroyed().empty();
+  }
+
+  // A well-formed database is replaced only if the evidence agrees on something better. It may
+  // differ from the WAL because it has another history.
+  bool IsImprovement(const Reconstruction& result, bool is_suspect) const {
+    if (!FindCorruptStructure(found_).empty()) return true;
+    if (result.may_have_diverged) return false;
+    if (SeemsIntact()) return result.supplement && !result.supplement->taken.empty();
+    if (result.changes_keys || !result.loss.gaps.empty() || HasFlaws()) return true;
+    return is_suspect && result.changes_end && !result.loss.has_gaps;
+  }
+
+  Result<std::optional<Findings>> TryReconstruction(bool is_suspect) {
+    std::unique_ptr<ReadableFile> other;
+    if (supplement_.open) {
+      ASSIGN_OR_RETURN(other, supplement_.open());
+    }
+    ASSIGN_OR_RETURN(auto result, Reconstruct(AsDamagedMember(data_, found_), std::move(other)));
+    if (!result) return std::nullopt;
+    if (result->supplement) result->supplement->name = supplement_.name;
+    if (!IsImprovement(*result, is_suspect)) {
+      if (result->supplement) result->supplement->taken.clear();
+      found_.recovery.supplement = std::move(result->supplement);
+      // The tree stays as it is, but the scan has shown which of its values cannot be trusted.
+      for (const auto& [key, harm] : result->loss.keys.names) {
+        const bool is_routine =
+            harm == Harm::kUnverified || result->loss.keys.may_be_deleted.contains(key);
+        if (harm == Harm::kLost || (is_routine && SeemsIntact())) continue;
+        found_.recovery.loss.keys.Add(key, harm == Harm::kCorrupt ? harm : Harm::kUnverified);
+      }
+      return std::nullopt;
+    }
+    Recovery recovery = RecoveryBy(Recovery::Method::kPageScan);
+    const auto& after_end = found_.entries_after_end;
+    if (cause_.empty() && !after_end.empty() && after_end.back().index > found_.ConsistentIndex()) {
+      recovery.is_only_behind = true;
       recovery.cause = "the database has not applied the writes after the corrupt part of the WAL";
-    } else if (newest.checks.has_passed()) {
-      recovery.cause = "some of its records are intact only in " + sources.supplement.name;
-    } else {
-      recovery.cause = "its tree lacks records that other pages or the WAL have";
+    } else if (SeemsIntact()) {
+      recovery.cause = "some of its records are intact only in " + supplement_.name;
+    } else if (cause_.empty()) {
+      recovery.cause = "its tree lacks records that other pages have";
     }
-  }
-  recovery.loss = std::move(scan.loss);
-  recovery.supplement = std::move(scan.supplement);
-  ASSIGN_OR_RETURN(Findings after,
-                   sources.inspect(found, std::move(scan.edits), std::move(recovery)));
-  if (!FindCorruptStructure(after).empty()) return std::nullopt;
-  after.missing_bytes = found.missing_bytes;
-  if (scan.uses_wal && !after.recovery.is_lossless()) {
-    IgnoreMeasuredGaps(after);
-  } else if (!after.mismatches.empty() && !LogIsForeign(after)) {
-    AddMismatches(after.mismatches, after.recovery.loss);
-  }
-  return after;
-}
-
-// The tree stays as it is, but the scan has shown which of its values cannot be trusted.
-void AddDoubtsOfScan(const NewestCommit& newest, Reconstruction scan, Recovery& recovery) {
-  if (scan.supplement) scan.supplement->taken.clear();
-  recovery.supplement = std::move(scan.supplement);
-  for (const auto& [key, harm] : scan.loss.keys.names) {
-    const bool is_routine =
-        harm == Harm::kUnverified || scan.loss.keys.may_be_deleted.contains(key);
-    if (harm == Harm::kLost || (is_routine && newest.is_unsuspected())) continue;
-    recovery.loss.keys.Add(key, harm == Harm::kCorrupt ? harm : Harm::kUnverified);
-  }
-}
-
-// Nothing could be repaired, so whatever is wrong with the database is a loss.
-Findings KeepNewestCommit(const NewestCommit& newest, std::optional<Reconstruction> scan) {
-  Findings kept = newest.findings;
-  if (scan) AddDoubtsOfScan(newest, *std::move(scan), kept.recovery);
-  if (kept.backend_error) return kept;
-  if (!newest.is_well_formed()) {
-    kept.backend_error =
-        Error{ErrorKind::kDataDamaged, "backend-damaged",
-              fmt::format("cannot read {}: {}", kept.backend_path, newest.checks.reason()),
-              Offer("use another survivor, or restore from a backup[ (<--from>)]")};
-    kept.history.reset();
-    return kept;
-  }
-  if (LogIsForeign(kept)) return kept;
-  DatabaseLoss& loss = kept.recovery.loss;
-  AddMismatches(kept.mismatches, loss);
-  for (const std::string& key : kept.torn_values) loss.keys.Add(key, Harm::kCorrupt);
-  loss.has_gaps = loss.has_gaps || newest.has_flaws();
-  if (loss.has_gaps || !kept.torn_values.empty()) kept.recovery.cause = newest.checks.reason();
-  return kept;
-}
-
-// Returns the third, fourth or fifth candidate.
-Result<Findings> ChooseAfterScan(const RecoverySources& sources, const NewestCommit& newest) {
-  ASSIGN_OR_RETURN(auto resumed, TryResumedWal(sources, newest));
-  if (resumed) return *std::move(resumed);
-  ASSIGN_OR_RETURN(auto scan, ScanPagesAndWal(sources, newest));
-  if (!scan || !IsImprovement(*scan, newest)) return KeepNewestCommit(newest, std::move(scan));
-  ASSIGN_OR_RETURN(auto reconstructed, TryReconstruction(sources, newest, *std::move(scan)));
-  return reconstructed ? *std::move(reconstructed) : KeepNewestCommit(newest, std::nullopt);
-}
-
-// If the audit has to name a key, the loss that was known before is no upper bound.
-void AddUnexplainedKeys(const AffectedKeys& unexplained, Recovery& recovery) {
-  AffectedKeys& keys = recovery.loss.keys;
-  for (const auto& [key, harm] : unexplained.names) {
-    const auto known = keys.names.find(key);
-    if (known != keys.names.end() && known->second != Harm::kUnverified) continue;
-    keys.Add(key, harm);
-    recovery.loss.has_gaps = true;
-    if (recovery.cause.empty()) {
-      recovery.cause = fmt::format("it lacks a write of key {}", Printable(key, 60));
+    recovery.loss = std::move(result->loss);
+    recovery.supplement = std::move(result->supplement);
+    ASSIGN_OR_RETURN(Findings after,
+                     inspect_(found_, std::move(result->edits), std::move(recovery)));
+    if (!FindCorruptStructure(after).empty()) return std::nullopt;
+    after.missing_bytes = found_.missing_bytes;
+    if (result->uses_wal && !after.recovery.is_lossless()) {
+      IgnoreMeasuredGaps(after);
+    } else if (!after.mismatches.empty() && !LogIsForeign(after)) {
+      AddMismatches(after.mismatches, after.recovery.loss);
     }
+    return after;
   }
-  keys.is_complete = keys.is_complete && unexplained.is_complete;
-}
 
-Result<Findings> ChooseState(const RecoverySources& sources, Findings found) {
-  ASSIGN_OR_RETURN(NewestCommit newest, JudgeNewest(sources, std::move(found)));
-  if (NeedsNoRecovery(sources, newest)) return std::move(newest.findings);
-  // After a quick inspection, check all pages. A running etcd may have completed what looked corrupt.
-  if (!newest.findings.check && !newest.findings.backend_error) {
-    ASSIGN_OR_RETURN(Findings checked, sources.inspect(newest.findings, {}, {}));
-    ASSIGN_OR_RETURN(newest, JudgeNewest(sources, std::move(checked)));
-    if (NeedsNoRecovery(sources, newest)) return std::move(newest.findings);
+  // The writes that the result lacks are in its loss already, and are no sign of another history.
+  static void IgnoreMeasuredGaps(Findings& findings) {
+    findings.history = {.answer = Continuity::kContinues,
+                        .reason = "the database was reconstructed with this WAL"};
+    findings.mismatches.clear();
+    findings.full_replay.reset();
+    if (std::exchange(findings.has_skipped, false)) findings.newer_past.clear();
   }
-  ASSIGN_OR_RETURN(auto previous, TryPreviousCommit(sources, newest));
-  if (previous) return *std::move(previous);
 
-  ASSIGN_OR_RETURN(Findings state, ChooseAfterScan(sources, newest));
-  if (NeedsNoRecovery(sources, newest)) return std::move(newest.findings);
-  if (state.backend_error) return state;
-  ASSIGN_OR_RETURN(const AuditResult audit, AuditState(sources, newest, state));
-  AddUnexplainedKeys(audit.unexplained, state.recovery);
-  state.recovery.has_consecutive_versions = audit.has_consecutive_versions;
-  return state;
-}
+  static void AddMismatches(std::span<const Mismatch> mismatches, DatabaseLoss& loss) {
+    for (const Mismatch& mismatch : mismatches) loss.writes += mismatch.writes;
+    loss.has_gaps = loss.has_gaps || !mismatches.empty();
+  }
+
+  // Nothing could be repaired, so whatever is wrong with the database is a loss.
+  void NoteWhatRemains() {
+    if (found_.backend_error) return;
+    if (!FindCorruptStructure(found_).empty()) {
+      found_.backend_error =
+          Error{ErrorKind::kDataDamaged, "backend-damaged",
+                fmt::format("cannot read {}: {}", found_.backend_path, cause_),
+                Offer("use another survivor, or restore from a backup[ (<--from>)]")};
+      found_.history.reset();
+      return;
+    }
+    if (LogIsForeign(found_)) return;
+    DatabaseLoss& loss = found_.recovery.loss;
+    AddMismatches(found_.mismatches, loss);
+    for (const std::string& key : found_.torn_values) loss.keys.Add(key, Harm::kCorrupt);
+    loss.has_gaps = loss.has_gaps || HasFlaws();
+    if (loss.has_gaps || !found_.torn_values.empty()) found_.recovery.cause = cause_;
+  }
+
+  const FileView& data_;
+  const FileView& unwatched_;
+  Findings found_;
+  const Supplement& supplement_;
+  const InspectEdited& inspect_;
+  std::optional<PreviousCommit> previous_;
+  std::string cause_;  // why the newest commit cannot be used as it is
+};
 
 }  // namespace
+
+std::optional<PreviousCommit> ReadPreviousCommit(const FileView& data, const ReadableFile& file,
+                                                 const std::string& path) {
+  const auto edit = bolt::PlanOlderState(file, path);
+  if (!edit || !*edit) return std::nullopt;
+  auto view = edit::MakeOverlay(data, {**edit});
+  auto backend = view ? ReadBackend(**view, path) : Fail(view.error());
+  if (!backend || !backend->problems.empty()) return std::nullopt;
+  return PreviousCommit{**edit, *std::move(view), *std::move(backend)};
+}
 
 DamagedMember AsDamagedMember(const FileView& data, const Findings& findings) {
   return {.data = data,
@@ -363,9 +347,8 @@ Result<Findings> RecoverDatabase(const FileView& data, const FileView& unwatched
   const bool is_absent = error && error->code == "backend-missing";
   if (is_absent || IsUnusedDatabase(data, found) || found.Unknown() != nullptr) return found;
   ASSIGN_OR_RETURN(Findings best,
-                   ChooseState({data, unwatched, supplement, inspect}, std::move(found)));
-  if (best.backend_error || !best.MayHaveGaps() || best.recovery.has_consecutive_versions)
-    return best;
+                   Recoverer(data, unwatched, std::move(found), supplement, inspect).Run());
+  if (best.backend_error || !best.MayHaveGaps()) return best;
   ASSIGN_OR_RETURN(const auto amended, edit::MakeOverlay(data, best.amends));
   ASSIGN_OR_RETURN(const auto file, amended->Open(best.backend_path));
   // This fails if a running etcd has written meanwhile. The rehearsal of a plan checks again.

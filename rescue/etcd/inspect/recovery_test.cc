@@ -1,4 +1,4 @@
-// Real survivors with pages that never reached the disk. tests/suites/campaign has many more.
+// Real survivors with pages that never reached the disk. tests/suites/lives/torn.py has real etcd judge more of them.
 #include "rescue/etcd/inspect/recovery.h"
 
 #include <atomic>
@@ -8,10 +8,7 @@
 
 #include "rescue/common/edit/overlay.h"
 #include "rescue/etcd/bolt/meta.h"
-#include "rescue/etcd/bolt/new_root.h"
 #include "rescue/etcd/bolt/page.h"
-#include "rescue/etcd/inspect/audit.h"
-#include "rescue/etcd/inspect/commit_checks.h"
 #include "rescue/etcd/inspect/diagnosis.h"
 #include "rescue/etcd/mvcc/history_testing.h"
 #include "rescue/etcd/plan/plan.h"
@@ -157,84 +154,12 @@ TEST_CASE("ACommitWithoutItsMetaPageIsNoCorruption") {
   CHECK(findings.amends.empty());
 }
 
-// Returns the keys that the audit names if a repair consists of these edits.
-std::set<std::string> AuditEdits(const FileView& files, const edit::EditList& edits) {
-  InspectOptions options;
-  options.recover = false;
-  Findings state = Inspect(*edit::MakeOverlay(files, edits).value(), options).value();
-  state.amends = edits;
-  const AffectedKeys unexplained = Audit({files, files, true}, state).value().unexplained;
-  const auto names = unexplained.names | std::views::keys;
-  return {names.begin(), names.end()};
-}
-
-TEST_CASE("TheAuditNamesTheKeyOfEachRecordThatARepairDrops") {
-  const TwoCommits member(GENERATE("3423-leader-snap", "3530-learner"));
-  CHECK(AuditEdits(*member.files, {}).empty());
-  const Records records = RecordsOf(*member.files);
-  std::map<std::string, Bytes> last_put;  // of each key that exists
-  for (const auto& [revision, value] : records) {
-    const KeyRecord record = DecodeKeyRecord(revision, value).value();
-    last_put[std::string(AsText(record.key))] = revision;
-    if (record.tombstone) last_put.erase(std::string(AsText(record.key)));
-  }
-  const auto file = member.files->Open(kBackendPath).value();
-  const auto database = bolt::Database::Open(*file).value();
-  const auto& [key, dropped] =
-      *std::ranges::min_element(last_put, {}, [](const auto& it) { return it.second; });
-  bolt::BucketTrees trees;
-  const auto names = database.Buckets().value();
-  for (const std::string& name : names) {
-    std::map<std::string, Bytes> kept;
-    const auto bucket = database.FindBucket(AsBytes(name)).value();
-    REQUIRE(bucket->ForEach([&](ByteView element, ByteView value, bool) {
-      if (!Equal(element, dropped)) kept.emplace(AsText(element), ToBytes(value));
-      return true;
-    }));
-    trees[name] = bolt::TreeOf(kept);
-  }
-  const auto edits = bolt::PlanNewRoot(std::string(kBackendPath), member.newest, std::move(trees));
-  CHECK(AuditEdits(*member.files, edits.value()) == std::set{key});
-}
-
-TEST_CASE("TheAuditAcceptsThePreviousCommitOnlyIfTheWalRepeatsTheLastOne") {
-  const TwoCommits member("3516-leader");
-  const auto file = member.files->Open(kBackendPath).value();
-  const edit::EditList edits = {*bolt::PlanOlderState(*file, std::string(kBackendPath)).value()};
-  CHECK(AuditEdits(*member.files, edits).empty());
-  const Findings intact = Inspect(*member.files).value();
-  for (const auto& segment : intact.log->segments) REQUIRE(member.files->Remove(segment.path));
-  CHECK_FALSE(AuditEdits(*member.files, edits).empty());
-}
-
-TEST_CASE("OverwrittenPagesOfThePreviousCommitDoNotConvictTheNewest") {
-  const TwoCommits member(GENERATE("3423-leader-snap", "3516-leader", "3614-snap"));
-  std::vector<std::uint64_t> freed = member.KeyLeaves(member.previous);
-  for (const std::uint64_t shared : member.KeyLeaves(member.newest)) std::erase(freed, shared);
-  freed.push_back(member.previous.root_page);
-  for (const std::uint64_t page : freed) {
-    CAPTURE(page);
-    const Findings findings = Inspect(*member.WithZeroed({page})).value();
-    CHECK(findings.recovery.cause.empty());
-    CHECK(findings.recovery.is_lossless());
-    CHECK(findings.amends.empty());
-  }
-}
-
 TEST_CASE("AnIntactDatabaseIsNotRecovered") {
   const TwoCommits member(GENERATE("3423-learner", "3530-learner", "3614-leader", "371-learner"));
   const Findings findings = Inspect(*member.files).value();
   CHECK(findings.recovery.method == Recovery::Method::kNone);
   CHECK(findings.recovery.cause.empty());
   CHECK(findings.amends.empty());
-}
-
-TEST_CASE("ManyValuesThatEndInZerosAreLeftToThePageScan") {
-  const TwoCommits member("3516-leader");
-  Findings findings = Inspect(*member.files).value();
-  CHECK(CheckCommit(*member.files, findings).value().has_passed());
-  findings.check->odd_overflows.assign(65, member.KeyLeaves(member.newest).front());
-  CHECK(CheckCommit(*member.files, findings).value().is_inconclusive());
 }
 
 TEST_CASE("ALossNeedsConsentAndIsSummarizedAsWritesAndKeys") {

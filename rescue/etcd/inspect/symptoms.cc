@@ -7,6 +7,11 @@
 namespace rescue::etcd {
 namespace {
 
+// How much of the WAL is compared with the database. etcd commits after 10,000 changes at the
+// latest (--backend-batch-limit).
+constexpr WindowLimits kQuickComparison{2000, 4 * kMiB};
+constexpr WindowLimits kFullComparison{10'000, 16 * kMiB};
+
 // One alignment serves both comparisons.
 Status CompareNewestWrites(const FileView& data, const ReadableFile& file, bool is_thorough,
                            Findings& findings) {
@@ -19,10 +24,8 @@ Status CompareNewestWrites(const FileView& data, const ReadableFile& file, bool 
   if (!is_thorough) return {};
   findings.confirmed_revisions = static_cast<std::uint64_t>(std::ranges::count_if(
       alignment.revisions, [](const RevisionRecords& it) { return it.writer.has_value(); }));
-  ASSIGN_OR_RETURN(WalComparison compared,
-                   CheckAgainstWal(data, log, database, *findings.backend, alignment));
-  findings.mismatches = std::move(compared.mismatches);
-  findings.wal_coverage = std::move(compared.coverage);
+  ASSIGN_OR_RETURN(findings.mismatches,
+                   CheckAgainstWal(log, database, *findings.backend, alignment));
   return {};
 }
 
@@ -86,33 +89,18 @@ std::string FindWrongContent(const Findings& findings) {
   }
   if (!findings.torn_values.empty())
     return fmt::format("the value of {} is corrupt", Printable(*findings.torn_values.begin(), 60));
-  if (findings.backend && findings.backend->users.LackRoot()) return "its root user is missing";
   if (!findings.mismatches.empty()) return findings.mismatches.front().reason;
-  // Only the last step of a compaction removes the newest deletions.
-  if (const auto& it = findings.backend;
-      it && it->compacted > it->latest.main && it->compacted > 1 && !it->is_compaction_finished) {
-    return "it names a compaction at a revision that it has not reached";
-  }
   if (LogIsForeign(findings)) return findings.history->reason;
   if (findings.has_skipped) return "writes that are in the WAL are missing";
   return findings.ChangedRevisions() > 0 ? "some records differ from the writes in the WAL" : "";
 }
 
-bool IsGapBetween(std::uint64_t compacted, ByteView last_key, ByteView next_key) {
-  const auto last = DecodeRevision(last_key);
-  const auto next = DecodeRevision(next_key);
-  if (!last || !next || next->main <= compacted) return false;
-  if (next->sub > 0) return Revision{next->main, next->sub - 1} != *last;
-  return next->main > std::max(last->main, compacted) + 1;
-}
-
 bool HasFatalDamage(const Findings& findings) {
   if (findings.backend_error || !findings.backend->problems.empty()) return true;
   if (!findings.check) return false;
-  // etcd passes over a leaf whose elements are all hidden, and does not check the tree's shape.
+  // etcd passes over a leaf whose elements are all hidden.
   const auto is_fatal = [&](const bolt::PageProblem& it) {
-    return it.is_damage() && it.kind != bolt::ProblemKind::kShape &&
-           !findings.check->flaws.contains(it.page);
+    return it.is_damage() && !findings.check->flaws.contains(it.page);
   };
   return findings.check->unreadable_count > 0 ||
          std::ranges::any_of(findings.check->problems, is_fatal);

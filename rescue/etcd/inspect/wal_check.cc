@@ -1,11 +1,8 @@
 #include "rescue/etcd/inspect/wal_check.h"
 
 #include "rescue/etcd/inspect/forced_change.h"
-#include "rescue/etcd/inspect/wal_audit.h"
 #include "rescue/etcd/mvcc/bump.h"
-#include "rescue/etcd/mvcc/corrupt_records.h"
 #include "rescue/etcd/mvcc/key_filter.h"
-#include "rescue/etcd/mvcc/wal_interpreter.h"
 
 namespace rescue::etcd {
 namespace {
@@ -61,8 +58,7 @@ class MismatchFinder {
         revisions_(revisions),
         context_(context),
         forced_at_(FindCompactedForcedChange(context.log, window, revisions, context.compacted)),
-        certain_(context.may_reject ? 0 : CountUnderCurrentRules(window, context.rescued_at)),
-        first_in_window_(FindFirstRevisionInWindow()) {}
+        certain_(context.may_reject ? 0 : CountUnderCurrentRules(window, context.rescued_at)) {}
 
   std::vector<Mismatch> Run() {
     for (std::size_t i = 0; i < revisions_.size(); ++i) {
@@ -81,20 +77,8 @@ class MismatchFinder {
   }
 
  private:
-  // Each put that etcd has accepted before an anchor has taken one of the revisions before it.
-  std::uint64_t FindFirstRevisionInWindow() const {
-    const auto oldest =
-        std::ranges::find_if(revisions_ | std::views::reverse, &RevisionRecords::is_anchor);
-    if (oldest == revisions_.rend()) return kLargestRevision;
-    std::uint64_t first = oldest->main;
-    for (std::size_t at = *oldest->writer + 1; at < certain_ && first > 0; ++at) {
-      if (IsUnconditionalPut(window_[at].request)) --first;
-    }
-    return first;
-  }
-
-  // A revision without a writer may be older than the window. It is corrupt if a request nearly fits
-  // it, and something shows that the window has written it.
+  // A revision without a writer is older than the window, unless a request nearly fits it and either
+  // had to write or is followed by the writers of older revisions.
   void CheckValue(std::size_t i) {
     constexpr std::size_t kNeighbours = 3;
     const RevisionRecords& revision = revisions_[i];
@@ -103,21 +87,15 @@ class MismatchFinder {
     const auto has_writer = [](const RevisionRecords& it) { return it.writer.has_value(); };
     const auto matched = std::ranges::count_if(neighbours, has_writer);
     const auto below = std::ranges::find_if(neighbours, has_writer);
-    const bool is_in_window = revision.main >= first_in_window_;
-    std::size_t end = std::min(next_ + 1, window_.size());
-    if (below != neighbours.end()) {
-      end = *below->writer;
-    } else if (is_in_window) {
-      const auto further = std::ranges::find_if(older, has_writer);
-      end = further != older.end() ? *further->writer : window_.size();
-    }
+    const std::size_t end =
+        below != neighbours.end() ? *below->writer : std::min(next_ + 1, window_.size());
     const bool follows_writer =
         !older.empty() && older.front().writer && older.front().main + 1 == revision.main;
     for (std::size_t at = next_; at < end; ++at) {
       const WalRequest& it = window_[at];
       const bool had_to_write = at < certain_ && IsUnconditionalPut(it.request);
-      if (matched < 2 && !had_to_write && !is_in_window) continue;
-      if (it.entry.index <= context_.rescued_at || !IsNearMiss(it.request, revision)) continue;
+      if (it.entry.index <= context_.rescued_at || (matched < 2 && !had_to_write)) continue;
+      if (!IsNearMiss(it.request, revision)) continue;
       // The request may have been rejected, or its own revision may have been compacted.
       if ((!had_to_write || !follows_writer) && MayLackWriterAfter(at)) continue;
       found_.push_back(
@@ -188,9 +166,8 @@ class MismatchFinder {
   RevisionContext context_;
   // A write that the WAL has lost may have superseded any put before this entry.
   std::uint64_t forced_at_;
-  std::size_t certain_;  // etcd accepted every unconditional put among this many newest requests
-  std::uint64_t first_in_window_;  // The window has written this revision and all later ones.
-  std::size_t next_ = 0;           // the newest request that is not in `later_`
+  std::size_t certain_;   // etcd accepted every unconditional put among this many newest requests
+  std::size_t next_ = 0;  // the newest request that is not in `later_`
   TouchedKeys later_;
   std::vector<Mismatch> found_;
 };
@@ -203,10 +180,10 @@ class EndCheck {
       : database_(database), backend_(backend), applied_(applied), unapplied_(unapplied) {}
 
   // The requests after the writer of the newest revision must all have changed nothing.
-  Result<CheckResult> CheckLastWrites(std::size_t count) {
+  Result<std::string> FindUnappliedWrite(std::size_t count) {
     const auto requests = applied_.first(count);
     if (std::ranges::none_of(requests, [](const auto& it) { return it.request.MayWrite(); })) {
-      return CheckResult::Passed();
+      return std::string();
     }
     RETURN_IF_ERROR(LookUpKeys(requests));
     std::set<std::uint64_t> granted_later;
@@ -214,14 +191,10 @@ class EndCheck {
       if (it.request.kind == RequestKind::kLeaseGrant) granted_later.insert(it.request.lease);
       ASSIGN_OR_RETURN(const KeySpace space, KeySpaceFor(it.request, granted_later));
       if (std::ranges::all_of(space.Possible(it.request, 0), &Effect::writes)) {
-        return CheckResult::Failed(
-            fmt::format("the write of WAL entry {} is missing", it.entry.index));
+        return fmt::format("the write of WAL entry {} is missing", it.entry.index);
       }
     }
-    if (std::ranges::all_of(states_, [](const auto& it) { return it.second.has_value(); })) {
-      return CheckResult::Passed();
-    }
-    return CheckResult::Inconclusive("the outcome of its last requests is not known");
+    return std::string();
   }
 
   // An inline bucket is stored in the same page as the consistent index, so it cannot be stale.
@@ -330,135 +303,25 @@ Result<std::string> FindMissingPredecessor(const bolt::Database& database,
   return std::string();
 }
 
-// Checks that the last writes and the leases fit the consistent index.
-Result<CheckResult> CheckEnd(const bolt::Database& database, const Backend& backend,
-                             const Alignment& alignment, std::size_t under_current_rules) {
+// Returns why the last writes or a lease do not fit the consistent index, or an empty string.
+Result<std::string> FindStaleState(const bolt::Database& database, const Backend& backend,
+                                   const Alignment& alignment, std::size_t under_current_rules) {
   EndCheck end(database, backend, alignment.window, alignment.unapplied);
   ASSIGN_OR_RETURN(std::string reason, end.FindStaleLease(under_current_rules));
-  if (!reason.empty()) return CheckResult::Failed(std::move(reason));
-  if (alignment.revisions.empty()) return CheckResult::Passed();
+  if (!reason.empty() || alignment.revisions.empty()) return reason;
   if (const std::uint64_t entry = alignment.FindWriteAhead(); entry != 0) {
-    return CheckResult::Failed(
-        fmt::format("it has the write of WAL entry {}, which is not applied yet", entry));
+    return fmt::format("it has the write of WAL entry {}, which is not applied yet", entry);
   }
   const RevisionRecords& newest = alignment.revisions.front();
-  if (!newest.writer && !newest.is_bump() &&
-      std::ranges::any_of(alignment.revisions, &RevisionRecords::is_anchor)) {
-    return CheckResult::Inconclusive("no applied WAL entry has written its last revision");
-  }
-  if (!newest.writer || newest.main < backend.compacted) return CheckResult::Passed();
-  return end.CheckLastWrites(std::min(under_current_rules, *newest.writer));
-}
-
-// Returns true if a record without a writer nearly fits a request between the writers of its
-// neighbours. Unlike a mismatch, this also holds before a rescue, and before a gap in the WAL.
-Result<bool> HasChangedRecord(const raftlog::Log& log, const bolt::Database& database,
-                              std::span<const WalRequest> window,
-                              std::span<const RevisionRecords> revisions) {
-  constexpr std::size_t kNearbyRequests = 8;
-  for (std::size_t i = 0; i < revisions.size(); ++i) {
-    const auto newer = i > 0 ? revisions[i - 1].writer : std::nullopt;
-    const auto older = i + 1 < revisions.size() ? revisions[i + 1].writer : std::nullopt;
-    if (revisions[i].writer || (!newer && !older)) continue;
-    const std::size_t first = newer ? *newer + 1 : *older - std::min(*older, kNearbyRequests);
-    const std::size_t end = older.value_or(std::min(window.size(), first + kNearbyRequests));
-    for (std::size_t at = first; at < end; ++at) {
-      const KeyRequest& request = window[at].request;
-      if (HasCorruptName(request, revisions[i]) ||
-          (newer && older && IsNearMiss(request, revisions[i]))) {
-        return true;
-      }
-    }
-  }
-  const auto read_value = [&](const Revision& revision) -> Result<std::optional<Bytes>> {
-    const auto encoded = EncodeRevision(revision);
-    const ByteView key = ByteView(encoded).first(kRevisionSize);
-    ASSIGN_OR_RETURN(const auto keys, database.FindBucket(AsBytes(kKeyBucket)));
-    // The structure check reports a page that cannot be read.
-    const auto stored = keys->Get(key).value_or(std::nullopt);
-    const auto record = stored ? DecodeKeyRecord(key, *stored) : Result<KeyRecord>();
-    return stored && record ? std::optional(ToBytes(record->value)) : std::nullopt;
-  };
-  ASSIGN_OR_RETURN(const auto corrupt, FindCorruptRecords(log, window, revisions, read_value));
-  return !corrupt.empty();
-}
-
-// A snapshot from the leader leaves a gap in the WAL, and most writes before it are still valid.
-Result<CheckResult> CheckForChangedRecords(const FileView& data, const raftlog::Log& log,
-                                           const bolt::Database& database,
-                                           const Alignment& alignment) {
-  ASSIGN_OR_RETURN(bool has_changed,
-                   HasChangedRecord(log, database, alignment.window, alignment.revisions));
-  if (!has_changed && !log.entries_before_gap.empty()) {
-    raftlog::Log earlier = log;
-    earlier.entries = std::move(earlier.entries_before_gap);
-    ASSIGN_OR_RETURN(const auto window,
-                     ReadWalWindow(data, earlier, earlier.entries.back().index, kFullComparison));
-    std::vector<RevisionRecords> older;
-    for (const RevisionRecords& it : alignment.revisions) {
-      if (!it.is_anchor) older.push_back({it.main, it.records, {}});
-    }
-    MatchRevisions(window, older);
-    ASSIGN_OR_RETURN(has_changed, HasChangedRecord(earlier, database, window, older));
-  }
-  return has_changed ? CheckResult::Inconclusive("an old record differs from its write in the WAL")
-                     : CheckResult::Passed();
-}
-
-// Returns true if the requests on both sides of the entry have written consecutive revisions.
-bool IsBetweenNeighbours(const Alignment& alignment, std::uint64_t entry) {
-  const auto entry_of = [&](const RevisionRecords& it) {
-    return alignment.window[*it.writer].entry.index;
-  };
-  return std::ranges::adjacent_find(alignment.revisions, [&](const auto& newer, const auto& older) {
-           return newer.writer && older.writer && newer.main == older.main + 1 &&
-                  entry_of(older) < entry && entry < entry_of(newer);
-         }) != alignment.revisions.end();
-}
-
-// Audits the newest revisions against the window. Only the audit of the whole database (audit.h)
-// states a loss, so this never fails.
-Result<CheckResult> AuditWindow(const FileView& data, const raftlog::Log& log,
-                                const Backend& backend, const Alignment& alignment) {
-  std::uint64_t after = LastEntryBeforeAudit(log);
-  const auto oldest =
-      std::ranges::find_if(alignment.revisions | std::views::reverse, &RevisionRecords::is_anchor);
-  if (!alignment.has_all_revisions && oldest != alignment.revisions.rend()) {
-    after = std::max(after, alignment.window[*oldest->writer].entry.index);
-  }
-  if (alignment.window.empty() || alignment.window.front().entry.index <= after) {
-    return CheckResult::Passed();
-  }
-  after = std::max(after, alignment.window.back().entry.index - 1);
-  WalAudit audit(backend, alignment.has_all_revisions);
-  for (const RevisionRecords& revision : alignment.revisions | std::views::reverse) {
-    for (const HeldRecord& it : revision.records | std::views::reverse) {
-      audit.AddRecord(it.key, revision.main, it.state);
-    }
-  }
-  RETURN_IF_ERROR(audit.EndRecords());
-  ASSIGN_OR_RETURN(Admission admission, Admission::After(data, log, after, RulesOf(backend)));
-  for (const WalRequest& it : alignment.window | std::views::reverse) {
-    if (it.entry.index <= after) continue;
-    audit.Follow(it.entry.index, it.request, admission.Admits(it.request));
-    admission.Follow(it.request);
-  }
-  for (const RevisionRecords& revision : alignment.revisions) {
-    for (const HeldRecord& it : revision.records) audit.CheckLiveKey(it.key);
-  }
-  for (const auto& [key, write] : audit.Finish()) {
-    if (!write.is_certain && IsBetweenNeighbours(alignment, write.entry)) continue;
-    return CheckResult::Inconclusive(
-        fmt::format("it may lack the write of WAL entry {}", write.entry));
-  }
-  return CheckResult::Passed();
+  if (!newest.writer || newest.main < backend.compacted) return reason;
+  return end.FindUnappliedWrite(std::min(under_current_rules, *newest.writer));
 }
 
 }  // namespace
 
-Result<WalComparison> CheckAgainstWal(const FileView& data, const raftlog::Log& log,
-                                      const bolt::Database& database, const Backend& backend,
-                                      const Alignment& alignment) {
+Result<std::vector<Mismatch>> CheckAgainstWal(const raftlog::Log& log,
+                                              const bolt::Database& database,
+                                              const Backend& backend, const Alignment& alignment) {
   // Of a database that is ahead of the WAL, only the part up to the WAL's end can be compared.
   const bool is_ahead = log.Find(backend.consistent_index) == nullptr;
   const auto first = is_ahead
@@ -469,33 +332,19 @@ Result<WalComparison> CheckAgainstWal(const FileView& data, const raftlog::Log& 
       !backend.alarms.empty() || std::ranges::any_of(alignment.unapplied, ChangesRules);
   const RevisionContext context{log, backend.compacted, LastEntryBeforeRescue(log),
                                 is_ahead || has_alarm || backend.users.are_in_force};
-  WalComparison result{
-      MismatchFinder(alignment.window, {first, alignment.revisions.end()}, context).Run()};
-  CheckResult others = CheckResult::Passed();
-  if (!is_ahead) {
-    const std::size_t current =
-        has_alarm ? 0 : CountUnderCurrentRules(alignment.window, context.rescued_at);
-    ASSIGN_OR_RETURN(others, CheckEnd(database, backend, alignment, current));
-    ASSIGN_OR_RETURN(const bool are_users_stale,
-                     AreUsersStale(data, log, LastEntryBeforeAudit(log), RulesOf(backend)));
-    if (are_users_stale) others.Add(CheckResult::Failed("the users lack a change in the WAL"));
-    ASSIGN_OR_RETURN(CheckResult audited, AuditWindow(data, log, backend, alignment));
-    others.Add(std::move(audited));
+  std::vector<Mismatch> mismatches =
+      MismatchFinder(alignment.window, {first, alignment.revisions.end()}, context).Run();
+  const std::size_t current =
+      has_alarm ? 0 : CountUnderCurrentRules(alignment.window, context.rescued_at);
+  ASSIGN_OR_RETURN(std::string reason, is_ahead
+                                           ? std::string()
+                                           : FindStaleState(database, backend, alignment, current));
+  if (reason.empty()) {
+    ASSIGN_OR_RETURN(reason, FindMissingPredecessor(database, alignment, context));
   }
-  ASSIGN_OR_RETURN(std::string reason, FindMissingPredecessor(database, alignment, context));
-  if (!reason.empty()) others.Add(CheckResult::Failed(std::move(reason)));
-  ASSIGN_OR_RETURN(CheckResult old_records, CheckForChangedRecords(data, log, database, alignment));
-  others.Add(std::move(old_records));
-  if (alignment.has_corrupt_pages) {
-    others.Add(CheckResult::Inconclusive("some of its newest pages are corrupt"));
-  }
-  if (others.has_failed()) {
-    // The same write may be among the other mismatches.
-    result.mismatches.push_back({result.mismatches.empty() ? 1U : 0U, others.reason()});
-  } else {
-    result.coverage = std::move(others);
-  }
-  return result;
+  // The same write may be among the other mismatches.
+  if (!reason.empty()) mismatches.push_back({mismatches.empty() ? 1U : 0U, std::move(reason)});
+  return mismatches;
 }
 
 }  // namespace rescue::etcd

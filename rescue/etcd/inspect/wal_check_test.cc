@@ -5,7 +5,6 @@
 
 #include "rescue/common/base/proto.h"
 #include "rescue/etcd/inspect/wal_continuity.h"
-#include "rescue/etcd/mvcc/corrupt_records.h"
 #include "rescue/etcd/mvcc/history_testing.h"
 #include "tests/support/fixtures.h"
 #include "tests/support/memory_file_system.h"
@@ -18,18 +17,14 @@ class WalAndDatabase {
  public:
   void Put(const std::string& key, const std::string& value, std::uint64_t lease = 0) {
     PutInWal(key, value, lease);
-    PutInDatabase(key, value, lease);
+    history_.Put(key, value, lease);
   }
 
   void PutSeveral(const std::string& prefix) {
     for (const char* name : {"a", "b", "c"}) Put(prefix + name, "value");
   }
 
-  void PutInDatabase(const std::string& key, const std::string& value, std::uint64_t lease = 0) {
-    history_.Put(key, value, lease);
-    stored_values_[history_.revision()] = ToBytes(AsBytes(value));
-  }
-
+  void PutInDatabase(const std::string& key, const std::string& value) { history_.Put(key, value); }
   void DeleteInDatabase(const std::string& key) { history_.Delete(key); }
 
   void PutInWal(const std::string& key, const std::string& value, std::uint64_t lease = 0) {
@@ -55,8 +50,6 @@ class WalAndDatabase {
     AddRequest(kLeaseGrantField, grant);
   }
 
-  void PurgeWal() { window_.clear(); }
-
   void ChangeMembers() { AddEntry(raftlog::EntryType::kConfChange); }
 
   void Elect() {
@@ -78,23 +71,8 @@ class WalAndDatabase {
     Backend backend;
     backend.compacted = history_.revision();
     backend.consistent_index = log_.last_index();
-    const auto mismatches =
-        CheckAgainstWal(no_files_, log_, database, backend, AlignWith(database)).value().mismatches;
+    const auto mismatches = CheckAgainstWal(log_, database, backend, AlignWith(database)).value();
     return mismatches.empty() ? "" : mismatches.front().reason;
-  }
-
-  // Returns each key with the value that the WAL has for it. Call it only once.
-  std::map<std::string, std::string> CorrectRecords() {
-    const auto file = rescue::testing::MemoryFile(
-        testing::MakeBackend(history_, {.finished = history_.revision()}).bytes());
-    const auto database = bolt::Database::Open(*file).value();
-    const Alignment alignment = AlignWith(database);
-    const auto read = [&](const Revision& it) { return std::optional(stored_values_.at(it.main)); };
-    const auto found =
-        FindCorruptRecords(log_, alignment.window, alignment.revisions, read).value();
-    std::map<std::string, std::string> corrected;
-    for (const CorruptRecord& it : found) corrected.emplace(it.key, AsText(it.value));
-    return corrected;
   }
 
   // Adds enough writes for the WAL to continue the database. Call it only once.
@@ -119,7 +97,6 @@ class WalAndDatabase {
     ProtoWriter(request).add_bytes(field, message);
     AddEntry(raftlog::EntryType::kNormal);
     WalRequest& logged = *window_.emplace(window_.begin());
-    logged.entry.term = term_;
     logged.entry.index = log_.last_index();
     logged.entry.data = ToBytes(AsBytes(request));
     logged.request = DecodeKeyRequest(logged.entry.data).value();
@@ -134,7 +111,6 @@ class WalAndDatabase {
   raftlog::Log log_;
   std::vector<WalRequest> window_;
   testing::History history_;
-  std::map<std::uint64_t, Bytes> stored_values_;  // by revision
 };
 
 TEST_CASE("AWriteWhoseEntryWasReplacedByForceIsNotCorruptionAfterACompaction") {
@@ -234,47 +210,6 @@ TEST_CASE("ForcingANewClusterDoesNotHideACorruptValue") {
   member.ForceNewCluster();
   CHECK(member.CompactAndCheck() ==
         "the value at revision 5 differs from the write in WAL entry 4");
-}
-
-TEST_CASE("ACorruptValueIsNoticedAmongTheOldestRecordsOfTheWal") {
-  WalAndDatabase member;
-  member.PutSeveral("purged/");
-  member.PurgeWal();
-  member.PutInWal("key", "right");
-  member.PutInDatabase("key", "wrong");
-  member.Put("superseded", "value");
-  member.PutSeveral("after/");
-  member.Put("superseded", "again");
-  CHECK(member.CompactAndCheck() ==
-        "the value at revision 5 differs from the write in WAL entry 4");
-}
-
-TEST_CASE("ARecordIsCorrectedIfItDiffersFromItsWriteByOneBitOrByZeros") {
-  WalAndDatabase member;
-  member.PutSeveral("before/");
-  member.PutInWal("key1", "value of 1");
-  SECTION("a bit of the value") { member.PutInDatabase("key1", "value of 3"); }
-  SECTION("a bit of the key") { member.PutInDatabase("key3", "value of 1"); }
-  SECTION("zeros") { member.PutInDatabase("key1", std::string(8, '\0') + " 1"); }
-  member.PutSeveral("after/");
-  CHECK(member.CorrectRecords() == std::map<std::string, std::string>{{"key1", "value of 1"}});
-}
-
-TEST_CASE("ARecordIsNotCorrectedIfAnotherRequestMayHaveWrittenIt") {
-  WalAndDatabase member;
-  SECTION("the write was purged, and a later request was rejected") {
-    member.Put("leader", "node1");
-    member.PurgeWal();
-    member.PutInWal("leader", "node3");
-  }
-  SECTION("a forced new cluster has replaced the write") {
-    member.PutSeveral("before/");
-    member.Put("counter", "2");
-    member.PutInDatabase("counter", "3");
-    member.ForceNewCluster();
-  }
-  member.PutSeveral("after/");
-  CHECK(member.CorrectRecords().empty());
 }
 
 }  // namespace

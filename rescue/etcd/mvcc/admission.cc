@@ -32,44 +32,6 @@ bool MayChangeRules(ByteView request) {
 
 }  // namespace
 
-bool RewindUsers(std::span<const KeyRequest> changes, Users& users) {
-  const Users later = users;
-  bool is_exact = true;
-  for (const KeyRequest& change : changes | std::views::reverse) {
-    is_exact = users.Undo(change) && is_exact;
-  }
-  Admission replayed(StoredRules{.users = users, .alarms = {}});
-  for (const KeyRequest& change : changes) replayed.Follow(change);
-  return is_exact && replayed.users() != nullptr && *replayed.users() == later;
-}
-
-Result<UserChanges> ReadUserChanges(const FileView& data, const raftlog::Log& log,
-                                    std::uint64_t after, std::uint64_t through) {
-  UserChanges changes;
-  raftlog::EntryReader reader(data, log);
-  for (const raftlog::EntryRef& entry : log.entries) {
-    if (entry.index <= after || entry.index > through || entry.is_routine) continue;
-    ASSIGN_OR_RETURN(const auto request, ReadKeyRequest(reader, entry));
-    if (!request || !ChangesUsers(request->auth_field)) continue;
-    changes.encoded.push_back(ToBytes(request->encoded));
-    ASSIGN_OR_RETURN(changes.requests.emplace_back(), DecodeKeyRequest(changes.encoded.back()));
-  }
-  return changes;
-}
-
-Result<bool> AreUsersStale(const FileView& data, const raftlog::Log& log, std::uint64_t after,
-                           const StoredRules& stored) {
-  // An entry in a gap of the WAL may have reverted any earlier change.
-  std::uint64_t before = stored.index;
-  for (const raftlog::EntryRef& entry : log.entries | std::views::reverse) {
-    if (entry.index == before && before > after) --before;
-  }
-  ASSIGN_OR_RETURN(const UserChanges applied, ReadUserChanges(data, log, before, stored.index));
-  if (applied.requests.empty()) return false;
-  ASSIGN_OR_RETURN(const UserChanges later, ReadUserChanges(data, log, stored.index, UINT64_MAX));
-  return stored.users.LackEffectOf(applied.requests, later.requests);
-}
-
 Fact Admission::AlarmState::is_enforced() const {
   if (members.empty()) return Fact::No();
   return is_in_doubt || is_ever_in_doubt ? Fact::Unknown() : Fact::Yes();
@@ -91,27 +53,23 @@ Result<Admission> Admission::After(const FileView& data, const raftlog::Log& log
   // If the changes lead from a new cluster to the stored users, there were no earlier ones.
   Admission replayed;
   const bool has_had_users = stored.users.revision > 1;
-  std::vector<AlarmRequest> earlier_alarms;
   std::vector<AlarmRequest> alarm_changes;
   std::size_t changes = 0;
   std::size_t switches = 0;
   raftlog::EntryReader reader(data, log);
   for (const raftlog::EntryRef& entry : log.entries) {
     if (entry.index > stored.index) break;
-    if (!entry.has_request() || entry.data_size > kLargestRuleChange) continue;
-    const bool is_earlier = entry.index <= after;
-    const bool is_replaying =
-        !is_earlier && has_had_users && replayed.users_are_ == UsersAre::kCurrent;
+    if (entry.index <= after || !entry.has_request() || entry.data_size > kLargestRuleChange) {
+      continue;
+    }
+    const bool is_replaying = has_had_users && replayed.users_are_ == UsersAre::kCurrent;
     if (!is_replaying && entry.is_routine) continue;
     ASSIGN_OR_RETURN(const ByteView encoded, reader.ReadData(entry));
     if (!is_replaying && !MayChangeRules(encoded)) continue;
     const auto request = DecodeKeyRequest(encoded);
     if (!request) continue;
-    if (request->alarm && IsAlarmChange(*request->alarm)) {
-      (is_earlier ? earlier_alarms : alarm_changes).push_back(*request->alarm);
-    }
-    if (is_earlier) continue;
     replayed.Follow(*request);
+    if (request->alarm && IsAlarmChange(*request->alarm)) alarm_changes.push_back(*request->alarm);
     if (ChangesUsers(request->auth_field)) ++changes;
     if (SwitchesAuth(*request)) ++switches;
   }
@@ -122,21 +80,13 @@ Result<Admission> Admission::After(const FileView& data, const raftlog::Log& log
       replayed.users_.are_in_force == stored.users.are_in_force &&
       replayed.users_.roles_of_user == stored.users.roles_of_user;
   Admission admission;
-  Users rewound = stored.users;
-  bool is_rewound = false;
-  if (!began_without_users && changes > 0 && has_all_entries && stored.users.is_complete) {
-    ASSIGN_OR_RETURN(const UserChanges since, ReadUserChanges(data, log, after, stored.index));
-    is_rewound = RewindUsers(since.requests, rewound);
-  }
-  if (is_rewound) {
-    admission = Admission(StoredRules{.users = std::move(rewound), .alarms = {}});
-  } else if (!began_without_users) {
+  if (!began_without_users) {
     admission = Admission(StoredRules{.users = stored.users, .alarms = {}});
     if (changes > 0 || !has_all_entries) admission.users_are_ = UsersAre::kLater;
     if (switches > 0 || !has_all_entries) admission.is_auth_enabled_ = Fact::Unknown();
     if (has_all_entries) admission.switches_left_ = switches;
   }
-  admission.RewindAlarms(earlier_alarms, alarm_changes, stored.alarms);
+  admission.RewindAlarms(alarm_changes, stored.alarms);
   return admission;
 }
 
@@ -148,23 +98,17 @@ void Admission::CatchUpWith(const StoredRules& stored) {
   *this = std::move(caught_up);
 }
 
-// Sets the alarms as they were after the `earlier` changes. `changes` then led to the `stored` ones.
-void Admission::RewindAlarms(std::span<const AlarmRequest> earlier,
-                             std::span<const AlarmRequest> changes, std::span<const Alarm> stored) {
+// Sets the alarms as they were before `changes`, which led to the `stored` ones.
+void Admission::RewindAlarms(std::span<const AlarmRequest> changes, std::span<const Alarm> stored) {
   using Key = std::pair<AlarmType, std::uint64_t>;
   std::map<Key, bool> is_set_in_the_end;
   for (const AlarmRequest& change : changes) {
     const Alarm& alarm = change.alarm;
     const bool is_first =
         is_set_in_the_end.insert_or_assign({alarm.type, alarm.member_id}, change.activate).second;
-    if (!is_first || !change.deactivate) continue;
-    const auto last =
-        std::ranges::find(earlier.rbegin(), earlier.rend(), alarm, &AlarmRequest::alarm);
-    if (last != earlier.rend() && last->deactivate) continue;
-    StateOf(alarm.type).members.insert(alarm.member_id);
-    // etcd also logs a request to clear an alarm that is not set, and another type may override it.
-    const auto has_type = [&](const AlarmRequest& it) { return it.alarm.type == alarm.type; };
-    if (last == earlier.rend() || !std::ranges::all_of(earlier, has_type)) {
+    // etcd also logs a request to clear an alarm that is not set.
+    if (is_first && change.deactivate) {
+      StateOf(alarm.type).members.insert(alarm.member_id);
       StateOf(alarm.type).is_in_doubt = true;
     }
   }
@@ -273,8 +217,7 @@ void Admission::FollowAlarm(const AlarmRequest& request) {
 
 Fact Admission::MayChangeUsers(const KeyRequest& request) const {
   if (is_auth_enabled_.is_no() || request.user == "root") return Fact::Yes();
-  const bool is_known =
-      users_are_ == UsersAre::kCurrent && !users_.without_roles.contains(request.user);
+  const bool is_known = users_are_ == UsersAre::kCurrent;
   if (is_known && users_.administrators.contains(request.user)) return Fact::Yes();
   const bool is_checked = is_auth_enabled_.is_yes() && !has_alarm();
   return is_checked && (is_known || request.user.empty()) ? Fact::No() : Fact::Unknown();

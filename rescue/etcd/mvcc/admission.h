@@ -15,23 +15,6 @@ struct StoredRules {
   std::vector<Alarm> alarms;
 };
 
-// Takes `users` back to before `changes`, which are the requests that led to them, oldest first.
-// Returns false if the result is only a guess.
-bool RewindUsers(std::span<const KeyRequest> changes, Users& users);
-
-// The requests that may change users or roles, oldest first.
-struct UserChanges {
-  std::vector<Bytes> encoded;
-  std::vector<KeyRequest> requests;  // Their views point into `encoded`.
-};
-// Reads those after the entry `after`, up to and including the entry `through`.
-Result<UserChanges> ReadUserChanges(const FileView& data, const raftlog::Log& log,
-                                    std::uint64_t after, std::uint64_t through);
-
-// Returns true if the stored users lack a change that the WAL has after the entry `after`.
-Result<bool> AreUsersStale(const FileView& data, const raftlog::Log& log, std::uint64_t after,
-                           const StoredRules& stored);
-
 // Follows alarms, users and roles from one request to the next.
 class Admission {
  public:
@@ -58,8 +41,6 @@ class Admission {
   // Takes over what the database knows better, once all entries that it has applied were followed.
   void CatchUpWith(const StoredRules& stored);
 
-  // Returns null unless the users at this point are known.
-  const Users* users() const { return users_are_ == UsersAre::kCurrent ? &users_ : nullptr; }
   bool may_check_permissions() const { return !is_auth_enabled_.is_no(); }
 
  private:
@@ -82,8 +63,7 @@ class Admission {
   void FollowAlarm(const AlarmRequest& request);
   void FollowUsers(const KeyRequest& request);
   void FollowLeases(const KeyRequest& request);
-  void RewindAlarms(std::span<const AlarmRequest> earlier, std::span<const AlarmRequest> changes,
-                    std::span<const Alarm> stored);
+  void RewindAlarms(std::span<const AlarmRequest> changes, std::span<const Alarm> stored);
 
   AlarmState no_space_;
   AlarmState corrupt_;

@@ -1,6 +1,5 @@
 #include "rescue/etcd/mvcc/alignment.h"
 
-#include <memory_resource>
 #include <unordered_map>
 
 namespace rescue::etcd {
@@ -17,15 +16,14 @@ std::uint64_t FingerprintOfPut(std::string_view key, std::uint64_t digest, std::
   return (std::hash<std::string_view>()(key) * kOddMultiplier + digest) * kOddMultiplier + lease;
 }
 
-std::vector<Anchor> FindAnchorsByValue(std::span<const WalRequest> window,
-                                       std::span<const RevisionRecords> revisions) {
+void AddAnchorsByValue(std::span<const WalRequest> window,
+                       std::span<const RevisionRecords> revisions, std::vector<Anchor>& anchors) {
   struct Occurrences {
     Anchor anchor;
     std::uint32_t requests = 0;
     std::uint32_t records = 0;
   };
-  std::pmr::monotonic_buffer_resource memory;
-  std::pmr::unordered_map<std::uint64_t, Occurrences> puts(&memory);
+  std::unordered_map<std::uint64_t, Occurrences> puts;
   // A put that keeps a key's value or lease leaves a record that looks like another request's.
   std::unordered_set<std::string_view> ambiguous_keys;
   for (std::size_t position = 0; position < window.size(); ++position) {
@@ -45,11 +43,9 @@ std::vector<Anchor> FindAnchorsByValue(std::span<const WalRequest> window,
       ++put->second.records;
     }
   }
-  std::vector<Anchor> anchors;
   for (const auto& [fingerprint, put] : puts) {
     if (put.requests == 1 && put.records == 1) anchors.push_back(put.anchor);
   }
-  return anchors;
 }
 
 // Of several requests with the same guard, it is not known which one succeeded. A client may name
@@ -59,8 +55,10 @@ void AddAnchorsByGuard(std::span<const WalRequest> window,
   std::vector<bool> is_anchored(window.size());
   for (const Anchor& it : anchors) is_anchored[it.position] = true;
   const auto records_of = [&](std::uint64_t main) -> std::span<const HeldRecord> {
-    const RevisionRecords* const held = FindRevision(revisions, main);
-    return held != nullptr ? held->records : std::span<const HeldRecord>();
+    const auto it =
+        std::ranges::lower_bound(revisions, main, std::greater(), &RevisionRecords::main);
+    if (it == revisions.end() || it->main != main) return {};
+    return it->records;
   };
   std::unordered_set<std::string_view> misnamed;  // keys whose guards have proved unreliable
   for (const WalRequest& it : window) {
@@ -184,38 +182,20 @@ Status ReadNewestRevisions(const bolt::Database& database, const WindowLimits& l
   if (!skipped_pages && skipped_pages.error().kind != ErrorKind::kDataDamaged) {
     return Fail(skipped_pages.error());
   }
-  alignment.has_corrupt_pages = skipped_pages != 0U;
-  alignment.has_all_revisions = !is_full && !alignment.has_corrupt_pages;
+  alignment.has_all_revisions = !is_full && skipped_pages == 0U;
   return {};
 }
 
 }  // namespace
 
-bool HasCorruptName(const KeyRequest& request, const RevisionRecords& revision) {
-  if (revision.writer || revision.records.size() != 1) return false;
-  const HeldRecord& held = revision.records.front();
-  return AnyWrite(request, [&](const Operation& write) {
-    return !write.value.empty() && write.key.size() == held.key.size() &&
-           write.value.size() == LengthIn(held.state.value) &&
-           DigestOf(write.value) == held.state.value;
-  });
-}
-
-const RevisionRecords* FindRevision(std::span<const RevisionRecords> revisions,
-                                    std::uint64_t main) {
-  const auto found =
-      std::ranges::lower_bound(revisions, main, std::greater(), &RevisionRecords::main);
-  return found != revisions.end() && found->main == main ? &*found : nullptr;
-}
-
-std::vector<Anchor> MatchRevisions(std::span<const WalRequest> window,
-                                   std::span<RevisionRecords> revisions) {
+void MatchRevisions(std::span<const WalRequest> window, std::span<RevisionRecords> revisions) {
   std::vector<NamedWrites> writes;
   writes.reserve(window.size());
   for (const WalRequest& it : window) writes.emplace_back(it.request);
-  std::vector<Anchor> by_value = FindAnchorsByValue(window, revisions);
+  std::vector<Anchor> candidates;
+  AddAnchorsByValue(window, revisions, candidates);
   std::size_t next = 0;
-  for (const Anchor& anchor : KeepConsistent(window, by_value) | std::views::reverse) {
+  for (const Anchor& anchor : KeepConsistent(window, std::move(candidates)) | std::views::reverse) {
     const auto anchored = std::ranges::lower_bound(revisions, anchor.revision, std::greater(),
                                                    &RevisionRecords::main);
     MatchInOrder(writes, next, anchor.position, {revisions.begin(), anchored});
@@ -226,12 +206,12 @@ std::vector<Anchor> MatchRevisions(std::span<const WalRequest> window,
     next = anchor.position + 1;
   }
   MatchInOrder(writes, next, writes.size(), revisions);
-  return by_value;
 }
 
 std::vector<Anchor> FindAnchors(std::span<const WalRequest> window,
-                                std::span<const RevisionRecords> revisions,
-                                const std::vector<Anchor>& by_value) {
+                                std::span<const RevisionRecords> revisions) {
+  std::vector<Anchor> by_value;
+  AddAnchorsByValue(window, revisions, by_value);
   std::vector<Anchor> candidates = by_value;
   AddAnchorsByGuard(window, revisions, candidates);
   std::vector<Anchor> anchors = KeepConsistent(window, std::move(candidates));

@@ -25,35 +25,24 @@ struct RevisionRecords {
   bool is_bump() const { return records.front().key.empty(); }
 };
 
-// Returns true if no request has written the revision, and this one puts its value under a key of
-// the same length.
-bool HasCorruptName(const KeyRequest& request, const RevisionRecords& revision);
-
 struct Anchor {
   std::size_t position = 0;  // in the window
   std::uint64_t revision = 0;
   bool operator==(const Anchor&) const = default;
 };
 
-// `revisions` are ordered newest first. Returns nullptr if they lack this one.
-const RevisionRecords* FindRevision(std::span<const RevisionRecords> revisions, std::uint64_t main);
+// Both `window` and `revisions` are ordered newest first. Sets `writer` and `is_anchor`.
+void MatchRevisions(std::span<const WalRequest> window, std::span<RevisionRecords> revisions);
 
-// Both `window` and `revisions` are ordered newest first. Sets `writer` and `is_anchor`, and returns
-// the anchors that the values suggest.
-std::vector<Anchor> MatchRevisions(std::span<const WalRequest> window,
-                                   std::span<RevisionRecords> revisions);
-
-// Returns the anchors of both kinds, oldest first. `by_value` is the result of MatchRevisions.
+// Returns the anchors of both kinds, oldest first.
 std::vector<Anchor> FindAnchors(std::span<const WalRequest> window,
-                                std::span<const RevisionRecords> revisions = {},
-                                const std::vector<Anchor>& by_value = {});
+                                std::span<const RevisionRecords> revisions);
 
 // The newest requests that a database has applied, matched with its newest revisions.
 struct Alignment {
   std::vector<WalRequest> window;          // newest first
   std::vector<RevisionRecords> revisions;  // newest first; corrupt pages are skipped
   bool has_all_revisions = false;
-  bool has_corrupt_pages = false;
   std::vector<WalRequest> unapplied;  // some of the requests after the window, newest first
 
   // Returns the entry among `unapplied` that wrote one of the newest revisions, or 0.

@@ -82,7 +82,6 @@ void ReadMetaBucket(BucketReader& reader, Backend& backend) {
     } else if (name == "scheduledCompactRev" || name == "finishedCompactRev") {
       const auto revision = DecodeRevision(value);
       if (!revision) return reader.Note("meta", fmt::format("{} is not a valid revision", name));
-      backend.is_compaction_finished = backend.compacted == revision->main;
       backend.compacted = std::max(backend.compacted, revision->main);
     }
   });

@@ -39,7 +39,6 @@ struct Backend {
   bool latest_is_marker = false;  // it has neither key nor value: the revision was raised to it
   std::uint64_t raised_from = 0;  // then the one before it, 0 when there is none
   std::uint64_t compacted = 0;    // revisions up to this one are compacted or scheduled to be
-  bool is_compaction_finished = false;  // It is recorded both as scheduled and as finished.
   std::vector<Alarm> alarms;
   Users users;
   std::vector<Lease> leases;

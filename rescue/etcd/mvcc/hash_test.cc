@@ -210,7 +210,7 @@ TEST_CASE("TheKeyTableTellsManyKeysApart") {
     REQUIRE(*table.Find(AsBytes("/registry/pods/" + std::to_string(i))) == i);
   }
   CHECK(table.Find(AsBytes("/registry/pods/")) == nullptr);
-  CHECK(table.Find(ByteView()) == nullptr);
+  CHECK(table.Find({}) == nullptr);
   // Lengths around the pieces that are mixed at a time, and a key that ends with a zero byte.
   for (std::size_t size = 0; size < 40; ++size) {
     CHECK(*table.At(AsBytes(std::string(size, '\0'))) == KeyTable::kNone);

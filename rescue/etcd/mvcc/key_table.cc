@@ -1,20 +1,9 @@
 #include "rescue/etcd/mvcc/key_table.h"
 
-#include <sys/mman.h>
-
 #include <random>
 
 namespace rescue::etcd {
 namespace {
-
-constexpr std::size_t kMaxReservedKeys = 4'000'000;
-
-// With small pages, translating the address takes most of the time of a random access.
-void PreferHugePages(void* memory, std::size_t bytes) {
-  constexpr std::size_t kHugePage = 2 * kMiB;
-  if (std::align(kHugePage, kHugePage, memory, bytes) == nullptr) return;
-  ::madvise(memory, bytes / kHugePage * kHugePage, MADV_HUGEPAGE);
-}
 
 // Combines both halves of the 128-bit product, so that every bit depends on all bits of a and b.
 std::uint64_t Mix(std::uint64_t a, std::uint64_t b) {
@@ -36,17 +25,9 @@ std::array<std::uint64_t, 2> LoadBlock(ByteView key, std::size_t at) {
 
 }  // namespace
 
-KeyTable::KeyTable(std::size_t expected_keys) {
+KeyTable::KeyTable() {
   std::random_device random;
   for (auto& seed : seeds_) seed = (std::uint64_t{random()} << 32 | random()) | 1;
-  const std::size_t slots = std::min(expected_keys, kMaxReservedKeys) / kShards * 3 / 2;
-  if (slots <= shards_.front().slots.size()) return;
-  reserved_.reserve(slots * kShards);
-  PreferHugePages(reserved_.data(), reserved_.capacity() * sizeof(Slot));
-  reserved_.resize(slots * kShards);
-  for (std::size_t i = 0; i < kShards; ++i) {
-    shards_[i].slots = std::span(reserved_).subspan(i * slots, slots);
-  }
 }
 
 KeyTable::Fingerprint KeyTable::FingerprintOf(ByteView key) const {
@@ -74,12 +55,10 @@ std::size_t KeyTable::Shard::Locate(const Fingerprint& key) const {
 }
 
 void KeyTable::Shard::Grow() {
-  std::vector<Slot> larger(slots.size() * 5 / 4);
-  const std::span<const Slot> old = std::exchange(slots, larger);
+  const std::vector<Slot> old = std::exchange(slots, std::vector<Slot>(slots.size() * 5 / 4));
   for (const Slot& slot : old) {
     if (slot.is_used()) slots[Locate(slot.key)] = slot;
   }
-  own_slots = std::move(larger);
 }
 
 // Later keys of the same run move into the gap, unless that would put them before their home slot.
@@ -116,7 +95,8 @@ std::uint64_t* KeyTable::At(const Fingerprint& fingerprint) {
   return &slot.number;
 }
 
-std::uint64_t* KeyTable::Find(const Fingerprint& fingerprint) {
+std::uint64_t* KeyTable::Find(ByteView key) {
+  const Fingerprint fingerprint = FingerprintOf(key);
   Shard& shard = ShardOf(fingerprint);
   Slot& slot = shard.slots[shard.Locate(fingerprint)];
   return slot.is_used() ? &slot.number : nullptr;

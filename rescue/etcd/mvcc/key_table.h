@@ -22,10 +22,7 @@ class KeyTable {
     bool operator==(const Fingerprint&) const = default;
   };
 
-  // Allocates slots for the expected keys at once, but for no more than 4,000,000.
-  explicit KeyTable(std::size_t expected_keys = 0);
-  KeyTable(KeyTable&&) = default;
-  KeyTable& operator=(KeyTable&&) = default;
+  KeyTable();
 
   // Lookups in a large table are several times faster if they are grouped by shard, and if Prefetch
   // is called some lookups ahead.
@@ -39,8 +36,7 @@ class KeyTable {
   std::uint64_t* At(const Fingerprint& fingerprint);
   std::uint64_t* At(ByteView key) { return At(FingerprintOf(key)); }
   // Returns nullptr for a key that is not in the table.
-  std::uint64_t* Find(const Fingerprint& fingerprint);
-  std::uint64_t* Find(ByteView key) { return Find(FingerprintOf(key)); }
+  std::uint64_t* Find(ByteView key);
   // Removes the key and returns its number, or kNone if it was not there.
   std::uint64_t Take(const Fingerprint& fingerprint);
   std::uint64_t Take(ByteView key) { return Take(FingerprintOf(key)); }
@@ -58,8 +54,7 @@ class KeyTable {
   // A hash table with linear probing. Shards grow separately, so that growing never needs a second
   // copy of the whole table.
   struct Shard {
-    std::vector<Slot> own_slots = std::vector<Slot>(4);
-    std::span<Slot> slots = own_slots;  // or a part of `reserved_`
+    std::vector<Slot> slots = std::vector<Slot>(4);
     std::size_t used = 0;
 
     std::size_t HomeOf(const Fingerprint& key) const;
@@ -72,7 +67,6 @@ class KeyTable {
   Shard& ShardOf(const Fingerprint& key) { return shards_[ShardNumberOf(key)]; }
 
   std::array<std::uint64_t, 4> seeds_{};
-  std::vector<Slot> reserved_;
   std::vector<Shard> shards_ = std::vector<Shard>(kShards);
   std::size_t size_ = 0;
 };

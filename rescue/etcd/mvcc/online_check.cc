@@ -1,7 +1,6 @@
 #include "rescue/etcd/mvcc/online_check.h"
 
 #include "rescue/etcd/bolt/check.h"
-#include "rescue/etcd/bolt/leaves.h"
 #include "rescue/etcd/mvcc/backend.h"
 #include "rescue/etcd/mvcc/record_check.h"
 #include "rescue/etcd/mvcc/stable_read.h"
@@ -20,8 +19,7 @@ Result<bool> IsReachable(const FileView& data, std::string_view path, ByteView f
       is_readable = IsReadable(key, value);
       return false;
     };
-    return keys && *keys && (*keys)->ForEach(read, from) && is_readable &&
-           bolt::HasFittingPath(**keys, from).value_or(false);
+    return keys && *keys && (*keys)->ForEach(read, from) && is_readable;
   });
 }
 

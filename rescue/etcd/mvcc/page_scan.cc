@@ -93,7 +93,6 @@ void AddBranch(PageExtent extent, PageScan& scan) {
   for (const bolt::Element& element : ElementsOf(extent)) {
     const auto key = Slice(extent.bytes, element.key_at, element.key_size);
     const auto first = key ? DecodeRevision(*key) : std::nullopt;
-    if (!first && branch.children.empty()) scan.roots.push_back(extent.page);
     if (!first || (!branch.children.empty() && *first <= branch.children.back().first)) return;
     branch.children.push_back({*first, element.child});
   }
@@ -120,10 +119,7 @@ void KeepOutlines(std::span<const LeafRecord> records, std::size_t leaf_bytes, P
 
 void AddLeaf(const PageExtent& extent, std::uint64_t page_size, PageScan& scan) {
   const auto [records, is_whole, is_corrected] = DecodeLeaf(extent.bytes, extent.page, page_size);
-  if (records.empty()) {
-    if (extent.header) scan.other_leaves.push_back(extent.page);
-    return;
-  }
+  if (records.empty()) return;
   KeyLeaf& leaf = scan.leaves.emplace_back();
   leaf.page = extent.page;
   leaf.pages = static_cast<std::uint32_t>(extent.bytes.size() / page_size);

@@ -46,12 +46,11 @@ struct KeyBranch {
 };
 
 struct PageScan {
-  std::vector<KeyLeaf> leaves;              // by page
-  std::vector<KeyBranch> branches;          // by page
-  std::vector<std::uint64_t> roots;         // leaves of buckets, and branches of anything but keys
-  std::vector<std::uint64_t> other_leaves;  // that have no key records
-  std::uint64_t used_pages = 0;             // No leaf or branch begins after this many pages.
-  std::uint64_t highest_put = 0;            // in a whole leaf. A put names its revision twice.
+  std::vector<KeyLeaf> leaves;       // by page
+  std::vector<KeyBranch> branches;   // by page
+  std::vector<std::uint64_t> roots;  // pages that hold nothing but buckets
+  std::uint64_t used_pages = 0;      // No leaf or branch begins after this many pages.
+  std::uint64_t highest_put = 0;     // in a whole leaf. A put names its revision twice.
   // The highest revision that is missing inside a whole leaf. Only a compaction explains that.
   std::uint64_t highest_skipped = 0;
 

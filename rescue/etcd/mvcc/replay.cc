@@ -345,15 +345,6 @@ bool IsSame(const WrittenRecord& written, const HeldRecord& held) {
   return IsAlike(written, held) && (!written.is_exact || written.state == held.state);
 }
 
-bool MayLeave(const Operation& write, const KeyState& state) {
-  const bool deletes = state.created == 0;
-  if ((write.kind == Operation::Kind::kDeletion) != deletes) return false;
-  if (deletes) return true;
-  const bool has_value = write.keeps_value || (write.value.size() == LengthIn(state.value) &&
-                                               DigestOf(write.value) == state.value);
-  return has_value && (write.keeps_lease || write.lease == state.lease);
-}
-
 NamedWrites::NamedWrites(const KeyRequest& request)
     : revokes_lease_(request.kind == RequestKind::kLeaseRevoke) {
   ForEachWrite(request, [this](const Operation& it) {
@@ -365,7 +356,11 @@ NamedWrites::NamedWrites(const KeyRequest& request)
 bool NamedWrites::MayLeave(const HeldRecord& held) const {
   const bool deletes = held.state.created == 0;
   if (revokes_lease_) return deletes;
-  const auto leaves = [&](const Operation* it) { return etcd::MayLeave(*it, held.state); };
+  const auto leaves = [&](const Operation* it) {
+    if ((it->kind == Operation::Kind::kDeletion) != deletes) return false;
+    return deletes || ((it->keeps_value || DigestOf(it->value) == held.state.value) &&
+                       (it->keeps_lease || it->lease == held.state.lease));
+  };
   return std::ranges::any_of(std::ranges::equal_range(keys_, held.key, {}, &Operation::key),
                              leaves) ||
          std::ranges::any_of(ranges_, [&](const Operation* it) {

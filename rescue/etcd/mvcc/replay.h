@@ -105,9 +105,6 @@ KeyState StateOf(const KeyRecord& record);
 HeldRecord HeldOf(const etcd::KeyRecord& record);
 bool IsSame(const WrittenRecord& written, const HeldRecord& held);
 
-// Whether a put or a deletion of one key can have left it in this state.
-bool MayLeave(const Operation& write, const KeyState& state);
-
 // What a request names, to be asked for many records; the request must outlive it.
 class NamedWrites {
  public:

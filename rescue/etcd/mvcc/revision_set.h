@@ -37,12 +37,6 @@ class RevisionSet {
     return first <= last && after != ranges_.begin() && std::prev(after)->second >= first;
   }
 
-  // Returns the highest revision up to `last`, or 0.
-  std::uint64_t HighestUpTo(std::uint64_t last) const {
-    const auto after = ranges_.upper_bound(last);
-    return after == ranges_.begin() ? 0 : std::min(last, std::prev(after)->second);
-  }
-
   bool empty() const { return ranges_.empty(); }
   // Maps the first revision of each range to its last one.
   const std::map<std::uint64_t, std::uint64_t>& ranges() const { return ranges_; }

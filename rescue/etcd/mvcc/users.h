@@ -22,8 +22,6 @@ enum AuthField : std::uint32_t {
   kRoleRevokePermissionField = 1204,
 };
 
-inline constexpr std::string_view kRootName = "root";  // the name of a user and of a role
-
 // Returns false for a login or a query, and for a field that is not about authentication.
 bool ChangesUsers(std::uint32_t field);
 
@@ -43,15 +41,9 @@ struct Users {
   std::map<std::string, std::vector<Permission>, std::less<>> permissions_of_role = {};
   bool is_complete = false;  // the two maps have every user and role
 
-  // Users that Undo has brought back. Their roles are not known.
-  std::set<std::string, std::less<>> without_roles = {};
-
   bool operator==(const Users&) const = default;
 
   static Users OfNewCluster() { return {.revision = 1, .administrators = {}, .is_complete = true}; }
-
-  // etcd never lets that happen, because nobody could then manage it.
-  bool LackRoot() const { return are_in_force && !administrators.contains(kRootName); }
 
   // Returns whether an administrator sent the request while exactly these users existed.
   bool SurelyAllow(const KeyRequest& request) const {
@@ -65,14 +57,6 @@ struct Users {
 
   // Carries out an administrator's request. Returns false if its effect cannot be determined.
   bool Change(const KeyRequest& request);
-
-  // Takes back the last request that may have changed them. Returns false if the earlier state is
-  // only a guess.
-  bool Undo(const KeyRequest& request);
-
-  // Returns true if one of the `applied` requests must have left them otherwise. etcd 3.4 may also
-  // have stored the effect of `later` ones. Together they are consecutive, and oldest first.
-  bool LackEffectOf(std::span<const KeyRequest> applied, std::span<const KeyRequest> later) const;
 
   // These add a record of the buckets authUsers and authRoles, or return false if it is corrupt.
   bool AddStoredUser(std::string_view name, ByteView record);

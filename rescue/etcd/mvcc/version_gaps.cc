@@ -18,11 +18,10 @@ std::uint32_t NumbersOf(std::uint64_t create_revision, std::uint64_t version) {
   return static_cast<std::uint32_t>((create_revision * 0x9E37'79B9'7F4A'7C15 >> 32) + version);
 }
 
-// `record` has its revision in `modified`, also if it is a deletion.
-bool Follows(const KeyState& record, std::uint32_t previous) {
-  if (record.created == 0) return previous != 0;
-  if (previous == 0) return record.version == 1 && record.created == record.modified;
-  return NumbersOf(record.created, record.version - 1) == previous;
+bool Follows(const KeyOutline& record, std::uint32_t previous) {
+  if (record.tombstone) return previous != 0;
+  if (previous == 0) return record.version == 1 && record.create_revision == record.revision.main;
+  return NumbersOf(record.create_revision, record.version - 1) == previous;
 }
 
 // The key bucket in 8 bytes for each record, which is identified by its position.
@@ -61,8 +60,7 @@ Result<RecordChains> ReadRecordChains(const bolt::Database& database, const bolt
         std::exchange(*last, position << 32 | NumbersOf(record.create_revision, record.version));
     if (previous == KeyTable::kNone) return true;
     chains.records[previous >> 32].next = static_cast<std::uint32_t>(position);
-    const KeyState state{record.create_revision, record.revision.main, record.version};
-    if (Follows(state, static_cast<std::uint32_t>(previous))) return true;
+    if (Follows(record, static_cast<std::uint32_t>(previous))) return true;
     chains.records.back().follows_gap = 1;
     chains.last_gap = position;
     chains.last_gap_revision = record.revision.main;
@@ -145,10 +143,6 @@ Result<bolt::BucketTrees> CopySmallBuckets(const bolt::Database& database, std::
 }
 
 }  // namespace
-
-bool HasVersionGap(const KeyState& previous, const KeyState& next) {
-  return !Follows(next, NumbersOf(previous.created, previous.version));
-}
 
 Result<GapRemoval> PlanGapRemoval(const ReadableFile& file, const std::string& path) {
   ASSIGN_OR_RETURN(const auto database, bolt::Database::Open(file));

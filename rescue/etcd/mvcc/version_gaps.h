@@ -7,12 +7,9 @@
 #pragma once
 
 #include "rescue/common/edit/edit.h"
-#include "rescue/etcd/mvcc/replay.h"
+#include "rescue/etcd/bolt/database.h"
 
 namespace rescue::etcd {
-
-// Takes two consecutive records of a key. `modified` is their revision, also of a deletion.
-bool HasVersionGap(const KeyState& previous, const KeyState& next);
 
 struct GapRemoval {
   // Of the newest record that does not follow from its key's previous one; 0 if there is none.

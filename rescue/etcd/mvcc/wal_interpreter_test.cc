@@ -134,14 +134,9 @@ TEST_CASE("EarlierUsersFollowFromTheDatabaseAndTheChanges") {
   // The WAL has every change.
   CHECK(Outcomes(WithUsers({writes[0], writes[1], add}),
                  {.rules = RulesAfter(WithUsers({add}), 11)}) == "rw");
-  // It lacks the earlier ones. A new user can be reverted, but a new permission cannot.
-  const auto around = [&](const Text& change) {
-    return Outcomes(
-        {PutOf("b"), writes[0], change, By("app", 9) + PutOf("z"), By("app", 9) + PutOf("b")},
-        {.rules = RulesAfter(WithUsers({change}), 5)});
-  };
-  CHECK(around(add) == "rrrw");
-  CHECK(around(By("root", 8) + WriteGrant("e", "f")) == "r?rw");
+  // It lacks those before it, so the users are known only after the last one.
+  CHECK(Outcomes({PutOf("b"), writes[0], add, By("app", 9) + PutOf("z"), By("app", 9) + PutOf("b")},
+                 {.rules = RulesAfter(WithUsers({add}), 5)}) == "r?rw");
 }
 
 TEST_CASE("EarlierAlarmsFollowFromTheDatabaseAndTheChanges") {

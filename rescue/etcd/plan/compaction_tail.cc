@@ -22,7 +22,7 @@ class TailExaminer {
         readable_from_(std::max<std::uint64_t>(findings.backend->compacted, 1)),
         users_(findings.backend->users) {
     for (const Alarm& alarm : findings.backend->alarms) SetAlarm({true, false, alarm});
-    for (const Alarm& alarm : findings.AlarmsClearedAhead()) SetAlarm({true, false, alarm});
+    for (const Alarm& alarm : AlarmsClearedAhead(findings)) SetAlarm({true, false, alarm});
   }
 
   // `lease_exists`: the database holds the lease that the request names.
@@ -118,6 +118,18 @@ class TailExaminer {
 };
 
 }  // namespace
+
+std::vector<Alarm> AlarmsClearedAhead(const Findings& findings) {
+  if (findings.MinorVersion() != 3004) return {};
+  std::vector<Alarm> cleared = findings.applied_alarms;
+  std::erase_if(cleared, [&](const Alarm& alarm) {
+    return compat::Contains(findings.backend->alarms, alarm) ||
+           std::ranges::none_of(findings.alarm_requests, [&](const AlarmAt& at) {
+             return at.request.deactivate && at.request.alarm == alarm;
+           });
+  });
+  return cleared;
+}
 
 Result<CompactionTail> ExamineTail(const FileView& data, const Findings& findings,
                                    std::uint64_t through, const TailChange& change) {

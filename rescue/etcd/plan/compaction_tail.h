@@ -28,6 +28,10 @@ struct CompactionTail {
   std::vector<Alarm> alarms;                // to be cleared, and set after the last entry
 };
 
+// Returns the alarms that were set at the consistent index, but are gone from the database. etcd 3.4
+// stores the end of an alarm without advancing that index.
+std::vector<Alarm> AlarmsClearedAhead(const Findings& findings);
+
 // Examines the entries after the consistent index, up to `through`. NOSPACE is always cleared.
 Result<CompactionTail> ExamineTail(const FileView& data, const Findings& findings,
                                    std::uint64_t through, const TailChange& change);

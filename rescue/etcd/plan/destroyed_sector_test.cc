@@ -104,11 +104,9 @@ TEST_CASE("ADestroyedSectorInTheAppliedPartOfTheWalLosesNothing") {
 // The disk may have dropped other writes too.
 TEST_CASE("AnUnexplainedHoleBesideUnverifiedValuesIsALoss") {
   const ShortWal survivor;
-  // The hole is in the write of the largest value, so nothing confirms its later pages.
-  const raftlog::EntryRef* const largest = survivor.intact.log->Find(802);
-  REQUIRE(largest->data_size > kTestSector);
-  const std::uint64_t middle = largest->record_offset + largest->data_size / 2;
-  const WithHole data(*survivor.files, survivor.end.path, survivor.SectorOf(middle), false);
+  const std::uint64_t applied =
+      survivor.intact.log->Find(survivor.intact.ConsistentIndex())->record_offset;
+  const WithHole data(*survivor.files, survivor.end.path, survivor.SectorOf(applied / 2), false);
   const Findings findings = Inspect(data).value();
   CHECK_FALSE(PlanNewWal(data, findings).facts.loss.none());
   CHECK_FALSE(IsWalOlder(findings));

@@ -128,7 +128,6 @@ struct Kept {
   std::uint64_t deltas = 0;
   std::uint64_t uncommitted_entries = 0;  // above the commit index on disk
   std::string old_files = {};             // the directory that keeps what is replaced
-  std::string original = {};              // where a copy of the member's files is kept, for people
 };
 
 struct PlanFacts {

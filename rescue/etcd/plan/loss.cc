@@ -1,6 +1,5 @@
 #include "rescue/etcd/plan/loss.h"
 
-#include "rescue/common/base/step_list.h"
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/etcd/mvcc/alignment.h"
 #include "rescue/etcd/plan/plan_steps.h"
@@ -21,7 +20,7 @@ struct DroppedWrites {
 void AddDroppedWindow(std::span<const WalRequest> window, bool may_reject, DroppedWrites& dropped,
                       AffectedKeys& keys) {
   std::vector<bool> is_anchor(window.size());
-  for (const Anchor& anchor : FindAnchors(window)) is_anchor[anchor.position] = true;
+  for (const Anchor& anchor : FindAnchors(window, {})) is_anchor[anchor.position] = true;
   may_reject = may_reject || std::ranges::any_of(window, ChangesRules);
   for (std::size_t position = 0; position < window.size(); ++position) {
     const KeyRequest& request = window[position].request;
@@ -152,21 +151,6 @@ Status CountLoss(const FileView& data, const Findings& findings, Plan& plan) {
     plan.AddLastingWarning({BackupMayHelp(), Warning::Subject::kBackupMayHelp});
   }
   return {};
-}
-
-Status NeedRootUser(const Findings& findings, const PlanOptions& options) {
-  if (!findings.recovery.loss.disables_auth ||
-      options.accepted.contains(std::string(kRootUserLost))) {
-    return {};
-  }
-  return Overridable(Fail(
-      ErrorKind::kRefused, kRootUserLost,
-      "cannot repair the database: authentication is enabled, but the root user was in a corrupt "
-      "page, so nobody could log in",
-      Offer(
-          "use another survivor, or take the users from a backup[ (<--from> BACKUP <--merge>); to "
-          "disable authentication instead, add <--accept> {}]",
-          kRootUserLost)));
 }
 
 Status NeedAcceptedLoss(const Findings& findings, const PlanOptions& options, const Plan& plan) {

@@ -15,9 +15,6 @@ void AddV2Loss(const Findings& findings, PlanFacts& facts);
 // The last step of a plan: counts the writes and keys that it loses.
 Status CountLoss(const FileView& data, const Findings& findings, Plan& plan);
 
-// Error: kRefused kRootUserLost if the repair disables authentication, and that was not accepted.
-Status NeedRootUser(const Findings& findings, const PlanOptions& options);
-
 // Errors (kDataDamaged): "backend-damaged", "record-unreadable" or "loss-not-accepted".
 Status NeedAcceptedLoss(const Findings& findings, const PlanOptions& options, const Plan& plan);
 

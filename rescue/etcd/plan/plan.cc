@@ -231,8 +231,7 @@ Result<Rehearsal> RehearseOn(const FileView& data, const Findings& before, Plan&
         fmt::format("etcd would fail to read {}", after.check->unreadable.front().reason));
   }
   // The overlay shows the source of a compacted copy, which itself has only one record of each key.
-  const bool may_have_gaps = before.MayHaveGaps() && !before.recovery.has_consecutive_versions;
-  if ((may_have_gaps || plan.strategy == Strategy::kRebuild) && !plan.compacts_database()) {
+  if ((before.MayHaveGaps() || plan.strategy == Strategy::kRebuild) && !plan.compacts_database()) {
     RETURN_IF_ERROR(CheckVersions(**overlay, after.backend_path));
   }
   if (!after.check) {
@@ -312,7 +311,7 @@ Alternative Try(const FileView& data, const Findings& findings, const PlanOption
                 code == "bolt-truncated" || code == "record-unreadable") &&
                !options.accept_loss) {
       options.accept_loss = true;
-    } else if (CheckAcceptable(code) && code != kRootUserLost && !options.accepted.contains(code)) {
+    } else if (CheckAcceptable(code) && !options.accepted.contains(code)) {
       options.accepted.insert(code);
     } else {
       break;
@@ -416,7 +415,6 @@ Result<Plan> MakePlan(const FileView& data, const Findings& findings, const Plan
   if (const Error* unknown = findings.Unknown()) return Fail(*unknown);
   RETURN_IF_ERROR(NeedKnownVersion(findings, options));
   RETURN_IF_ERROR(NeedData(findings, options.strategy));
-  if (options.strategy != Strategy::kRebuild) RETURN_IF_ERROR(NeedRootUser(findings, options));
   return ReadAll(data, [&](const FileView& files) -> Result<Plan> {
     ASSIGN_OR_RETURN(Plan plan, PlanAmended(files, findings, options));
     if (plan.strategy != Strategy::kRebuild) PromiseState(findings, plan);
@@ -461,10 +459,6 @@ Status VerifyBackend(const Findings& findings) {
   if (const std::string foreign = findings.check ? FindForeignBucket(*findings.check) : "";
       !foreign.empty()) {
     return VerificationFailed("backend-damaged", "the database is corrupt: " + foreign);
-  }
-  if (findings.backend && findings.backend->users.LackRoot()) {
-    return VerificationFailed("backend-damaged",
-                              "authentication is enabled, but the root user is missing");
   }
   if (findings.ChangedRevisions() > 0) {
     return VerificationFailed("values-damaged",

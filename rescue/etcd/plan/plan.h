@@ -42,8 +42,6 @@ struct Acceptable {
   std::string_view code;  // of the error
   std::string_view worst_case;
 };
-// No advice includes this code, so only the operator can name it.
-inline constexpr std::string_view kRootUserLost = "root-user-lost";
 inline constexpr Acceptable kAcceptable[] = {
     {"log-foreign",
      "writes that exist only in the WAL are lost if they conflict with the database"},
@@ -60,8 +58,6 @@ inline constexpr Acceptable kAcceptable[] = {
      "the data is deleted with its pod or container, and only your own copy remains"},
     {"corrupt-sector",
      "sectors that fail their integrity check are overwritten, and undo does not restore them"},
-    {kRootUserLost,
-     "authentication is disabled, so every client that reaches etcd can read and write all keys"},
 };
 // Error: kUsage "unknown-accept", which names all of them.
 Status CheckAcceptable(std::string_view code);
@@ -182,7 +178,6 @@ struct Plan {
   // rehearsal, stand-ins are in its place.
   std::shared_ptr<edit::Builder> builder;
   edit::EditList stand_ins;
-  std::string original;  // names the copy that the caller makes of the member's files; empty: none
 
   ClusterChange cluster;
   WalChange wal;

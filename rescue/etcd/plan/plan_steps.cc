@@ -319,7 +319,7 @@ void AddAlarmChanges(const Findings& findings, const PlanOptions& options, bool 
   const bool may_have_rejected = findings.tail.may_write + findings.tail.undecodable > 0 ||
                                  findings.tail.requests.contains(RequestKind::kLeaseGrant);
   // Without such an alarm, etcd 3.4 would apply at its next start what it had rejected.
-  for (const Alarm& alarm : findings.AlarmsClearedAhead()) {
+  for (const Alarm& alarm : AlarmsClearedAhead(findings)) {
     if (!may_have_rejected || clears(alarm)) continue;
     SetKey(request, "alarm", EncodeAlarmKey(alarm), ByteView());
     plan.warnings.emplace_back(

@@ -326,10 +326,6 @@ std::vector<Prose> ListLost(const PlanFacts& facts) {
   return lines;
 }
 
-std::string DescribeOriginal(const Kept& kept) {
-  return fmt::format("the files from before the repair, in {}", kept.original);
-}
-
 std::vector<Prose> ListKept(const Plan& plan) {
   const Kept& kept = plan.facts.kept;
   const DatabaseChange& database = plan.database;
@@ -368,7 +364,6 @@ std::vector<Prose> ListKept(const Plan& plan) {
       fmt::format(
           "the old data, in {}; undo needs it, so delete it only when the cluster is healthy",
           kept.old_files));
-  add(!kept.original.empty(), DescribeOriginal(kept));
   return lines;
 }
 

@@ -38,7 +38,4 @@ std::string SummarizeLoss(const PlanFacts& facts);
 // What follows "loses" for one of several ways.
 std::string SummarizeLoss(const WayOut& way);
 
-// For a plan that keeps a copy of the member's files.
-std::string DescribeOriginal(const Kept& kept);
-
 }  // namespace rescue::etcd

@@ -20,8 +20,7 @@ std::uint64_t CountLoggedWrites(const Findings& findings, std::uint64_t through)
 }
 
 Result<KeysAndHash> ReadKeysOrFail(const FileView& data, const Findings& findings,
-                                   KeyReading reading) {
-  reading.as_served = true;
+                                   const KeyReading& reading) {
   return ReadAll(data, [&](const FileView& files) -> Result<KeysAndHash> {
     return ReadKeysAndHash(files, findings, reading);
   });

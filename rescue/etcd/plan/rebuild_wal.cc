@@ -97,9 +97,8 @@ Result<std::string> CheckRevisions(const FileView& data, const Findings& finding
   // this WAL.
   const std::uint64_t applied =
       LogIsForeign(findings) ? findings.LastIndex() : findings.ConsistentIndex();
-  const PutMatters no_put = [](std::string_view) { return false; };
   for (const raftlog::EntryRef& entry : findings.log->entries) {
-    ASSIGN_OR_RETURN(const auto request, ReadKeyRequest(reader, entry, no_put));
+    ASSIGN_OR_RETURN(const auto request, ReadKeyRequest(reader, entry));
     if (request) revisions.Add(entry.index, *request);
     if (findings.backend && entry.index == applied &&
         revisions.IsUnreached(findings.backend->latest.main)) {

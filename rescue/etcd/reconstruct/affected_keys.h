@@ -59,7 +59,6 @@ struct DatabaseLoss {
   std::vector<std::pair<std::uint64_t, std::uint64_t>> gaps;  // their first and last revisions
   bool has_reused_revisions = false;
   bool risks_values = false;        // The damage is of a kind that can hide in an unverified value.
-  bool disables_auth = false;       // The root user is lost, so nobody could log in otherwise.
   std::vector<std::string> doubts;  // about anything but keys, one sentence each
 
   bool none() const {

@@ -19,7 +19,6 @@ struct DamagedMember {
   const FileView& data;
   std::string backend_path;
   const std::optional<Backend>& backend;
-  bool is_tree_trusted = false;  // The newest commit has failed no check.
   std::span<const bolt::PageRun> unreadable_pages;
   std::span<const std::string> other_databases;  // leftover copies, as paths in `data`
 

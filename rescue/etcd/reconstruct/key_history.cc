@@ -26,15 +26,15 @@ void ForEachKeyRange(const Operation& operation,
   for (const Operation& inner : operation.failure) ForEachKeyRange(inner, visit);
 }
 
-KeyHistory::KeyHistory(std::span<const KeyRequest* const> requests) : hashes_(kKeyHashBits) {
-  // In this order, a revocation comes before the puts with its lease.
-  for (const KeyRequest* const request : requests) {
-    if (request->kind == RequestKind::kLeaseRevoke) keys_of_revoked_[request->lease];
-    ForEachKeyRange(request->operation, [this](std::string_view key, std::string_view range_end) {
+KeyHistory::KeyHistory(std::span<const WalRequest> requests) : hashes_(kKeyHashBits) {
+  // The requests are ordered newest first, so a revocation comes before the puts with its lease.
+  for (const WalRequest& it : requests) {
+    if (it.request.kind == RequestKind::kLeaseRevoke) keys_of_revoked_[it.request.lease];
+    ForEachKeyRange(it.request.operation, [this](std::string_view key, std::string_view range_end) {
       StatesOf(key);
       if (!range_end.empty()) AddRange(key, range_end);
     });
-    ForEachWrite(*request, [this](const Operation& write) {
+    ForEachWrite(it.request, [this](const Operation& write) {
       const auto revoked = keys_of_revoked_.find(write.lease);
       if (revoked != keys_of_revoked_.end()) revoked->second.emplace(write.key);
     });

@@ -15,8 +15,7 @@ struct KnownState {
 class KeyHistory {
  public:
   // Follows the keys that the requests name, those in their ranges, and those of revoked leases.
-  // The requests are ordered newest first.
-  explicit KeyHistory(std::span<const KeyRequest* const> requests);
+  explicit KeyHistory(std::span<const WalRequest> requests);
 
   bool Follows(std::string_view key, std::uint64_t lease) const;
 

@@ -66,10 +66,8 @@ const OpenLeaf& ChooseContent(std::span<const OpenLeaf* const> copies, bool& is_
   };
   if (std::ranges::all_of(copies, is_like(copies.front()))) return *copies.front();
   // A value that continues in other pages is most likely torn in the copy that was written last.
-  // Beside an intact tree, it is rather the free copy that etcd has begun to overwrite.
   const OpenLeaf* const best = *std::ranges::max_element(copies, {}, [&](const OpenLeaf* copy) {
-    const bool is_preferred = copy->leaf->is_linked == (copy->next().trust == Trust::kCertain ||
-                                                        copy->file->is_tree_trusted);
+    const bool is_preferred = copy->leaf->is_linked == (copy->next().trust == Trust::kCertain);
     return std::pair(RateContent(*copy, copies), is_preferred);
   });
   is_disputed = std::ranges::any_of(copies, [&](const OpenLeaf* other) {
@@ -263,13 +261,7 @@ Status KeyMerge::ForEach(std::uint64_t first, std::uint64_t last,
       const bool is_skipped = open.FindCopies(*lowest, copies) || *lowest < first_kept_;
       if (copies.size() > 1) RETURN_IF_ERROR(open.ReadIfDifferent(copies));
       if (auto merged = MergeWithSupplement(copies, database_, compacted_)) {
-        if (is_skipped && lowest->main <= compacted_) {
-          const bool is_in_a_tree =
-              merged->is_linked || std::ranges::any_of(copies, [&](const OpenLeaf* it) {
-                return it->is_own() && it->leaf->compacted >= compacted_;
-              });
-          (is_in_a_tree ? merged->may_be_compacted : merged->is_compacted) = true;
-        }
+        if (is_skipped && lowest->main <= compacted_) merged->is_compacted = true;
         visit(*merged);
       }
     }

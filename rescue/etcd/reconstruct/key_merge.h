@@ -26,9 +26,7 @@ struct MergedRecord {
   bool is_reused = false;        // Another page has a different write at this revision.
   bool is_linked = false;        // The tree that etcd would open has this copy.
   bool is_compacted = false;     // A leaf or a tree shows that a compaction has removed it.
-  // A free page shows the same, but the newest or a compacted tree has the record, so it stays.
-  bool may_be_compacted = false;
-  std::uint64_t survived = 0;  // It was still there after this compaction.
+  std::uint64_t survived = 0;    // It was still there after this compaction.
 
   // How the supplement's copy compares with the member's.
   enum class InSupplement : std::uint8_t { kAbsent, kEqual, kDifferent, kOnlyThere };

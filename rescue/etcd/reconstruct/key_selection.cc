@@ -254,13 +254,9 @@ class KeySelector {
   Status FindSuperseded() {
     KeyTable last_records;
     bool is_full = false;
-    std::uint64_t main = 0;
-    std::uint64_t first_of_main = 0;  // the position of that revision's first record
     const auto visit = [&](const MergedRecord& it) {
       const std::uint64_t position = is_superseded_.size();
       is_superseded_.push_back(false);
-      if (it.record.revision.main != main) first_of_main = position;
-      main = it.record.revision.main;
       if (it.trust == Trust::kCorrupt && !it.is_compacted) {
         return doubts_.Add(AsText(it.record.key), it.record.revision.main, Harm::kCorrupt);
       }
@@ -269,12 +265,6 @@ class KeySelector {
       std::uint64_t* const last = it.record.key.empty() ? nullptr : last_records.At(it.record.key);
       is_full = is_full || (last == nullptr && !it.record.key.empty());
       if (last == nullptr) return;
-      // A revision puts a key only once, so this is a copy with a corrupt sub-revision.
-      if (*last != KeyTable::kNone && *last >= first_of_main && !it.record.tombstone &&
-          it.is_compacted) {
-        is_superseded_[position] = true;
-        return;
-      }
       if (*last != KeyTable::kNone) is_superseded_[*last] = true;
       *last = position;
     };
@@ -286,10 +276,8 @@ class KeySelector {
 
   // Returns true if the WAL shows every write between the record and the compaction.
   bool IsFollowedByWal(const MergedRecord& it) const {
-    const std::uint64_t since =
-        std::max(it.record.revision.main, it.may_be_compacted ? 0 : it.survived);
-    return fill_.explained.ContainsAll(since + 1, compacted()) ||
-           fill_.alive.Contains(it.record.revision.main);
+    const std::uint64_t since = std::max(it.record.revision.main, it.survived);
+    return fill_.explained.ContainsAll(since + 1, compacted());
   }
 
   // A compaction has removed the record after the WAL's end, so the key was deleted or overwritten.
@@ -316,7 +304,6 @@ class KeySelector {
   bool IsDeleted(const MergedRecord& it) {
     const std::uint64_t main = it.record.revision.main;
     if (it.record.tombstone) return main < compacted() || it.is_compacted;
-    if (fill_.alive.Contains(main)) return false;
     const bool has_expired =
         it.record.lease != 0 && commit_.leases && !commit_.leases->contains(it.record.lease);
     if (has_expired && it.is_supplied() && !IsFollowedByWal(it)) return true;

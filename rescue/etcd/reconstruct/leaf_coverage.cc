@@ -55,15 +55,10 @@ class LeafLinker {
 
   void LinkNeighbours() {
     for (const KeyBranch& branch : scan_.branches) {
-      // All leaves are equally deep. One among branches is stale, and a single one may be.
-      const std::ptrdiff_t surplus = CountLeavesLessBranches(branch);
-      if (surplus <= 0) continue;
       for (std::size_t i = 1; i < branch.children.size(); ++i) {
         const Revision& next = branch.children[i].first;
         KeyLeaf* const leaf = FindFittingLeaf(scan_, branch.children[i - 1], next);
-        if (leaf == nullptr || (surplus == 1 && MayHideLeaves(NextAfter(leaf->last), next)))
-          continue;
-        ExtendTo(next, *leaf);
+        if (leaf != nullptr) leaf->until = std::max(leaf->until, next);
       }
     }
   }
@@ -80,24 +75,20 @@ class LeafLinker {
       ++leaves;
       leaf.compacted = std::max(leaf.compacted, tree.finished);
       // After the last leaf of a branch, this also relies on the branch being up to date.
-      if (until != kAfterAllWrites && !MayHideLeaves(leaf.until, until)) ExtendTo(until, leaf);
+      if (until != kAfterAllWrites && !MayHideLeaves(leaf.until, until)) {
+        leaf.until = std::max(leaf.until, until);
+      }
     });
     constexpr std::size_t kMaxShrinking = 4;
     if (CountBetween(firsts_, kFirstWrite, root->first) <= kMaxShrinking * leaves &&
-        CountBetween(sparse_firsts_, kFirstWrite, root->first) < 2 &&
-        CountBetween(linked_firsts_, kFirstWrite, root->first) == 0) {
+        CountBetween(sparse_firsts_, kFirstWrite, root->first) < 2) {
       file_.first_kept = std::max(file_.first_kept, root->first);
     }
   }
 
   void MarkOpenedTree(std::uint64_t root_page) {
     const auto root = RootOfTree(scan_, root_page);
-    if (!root) return;
-    ForEachLeaf(*root, [this](KeyLeaf& leaf, const Revision&) {
-      leaf.is_linked = true;
-      linked_firsts_.push_back(leaf.first);
-    });
-    std::ranges::sort(linked_firsts_);
+    if (root) ForEachLeaf(*root, [](KeyLeaf& leaf, const Revision&) { leaf.is_linked = true; });
   }
 
   // If etcd has started from a stale tree, it has gone on at the compacted revision. The jump that
@@ -122,11 +113,6 @@ class LeafLinker {
                                     std::ranges::lower_bound(sorted, first));
   }
 
-  void ExtendTo(const Revision& until, KeyLeaf& leaf) const {
-    if (CountBetween(linked_firsts_, NextAfter(leaf.last), until) > 0) return;
-    leaf.until = std::max(leaf.until, until);
-  }
-
   // The history that a compaction frees is in dense leaves. Sparse ones have survived a compaction,
   // so they usually hold live keys.
   bool MayHideLeaves(const Revision& first, const Revision& until) const {
@@ -135,16 +121,7 @@ class LeafLinker {
            (inside >= 4 && 2 * inside >= firsts_.size());
   }
 
-  std::ptrdiff_t CountLeavesLessBranches(const KeyBranch& branch) const {
-    std::ptrdiff_t surplus = 0;
-    for (const KeyBranch::Child& child : branch.children) {
-      if (FindFittingLeaf(scan_, child, kAfterAllWrites) != nullptr) ++surplus;
-      if (FindFittingBranch(scan_, child, kAfterAllWrites) != nullptr) --surplus;
-    }
-    return surplus;
-  }
-
-  // The page of a tree's root may hold a branch or a leaf from further down.
+  // The page of a tree's root may still hold a branch from further down.
   bool IsFormerSubtree(const KeyBranch::Child& root) const {
     return std::ranges::any_of(scan_.branches, [&](const KeyBranch& branch) {
       const auto child =
@@ -153,7 +130,6 @@ class LeafLinker {
           child->first != root.first) {
         return false;
       }
-      if (child->page == root.page) return true;
       return std::ranges::any_of(branch.children, [&](const KeyBranch::Child& it) {
         return FindFittingBranch(scan_, it, kAfterAllWrites) != nullptr;
       });
@@ -181,7 +157,6 @@ class LeafLinker {
   PageScan& scan_;
   std::vector<Revision> firsts_;  // of the whole leaves, ascending
   std::vector<Revision> sparse_firsts_;
-  std::vector<Revision> linked_firsts_;
 };
 
 class CoverageMeter {
@@ -232,7 +207,6 @@ class CoverageMeter {
   }
 
   Status AddLeafSpans(const ScannedFile& file, const KeyLeaf& leaf) {
-    if (leaf.pages > 1) coverage_.overflowing.Add(leaf.first.main, leaf.last.main);
     if (leaf.has_suspects) coverage_.suspect.Add(leaf.first.main, leaf.last.main);
     if (leaf.is_gapless && (leaf.is_dense() || leaf.after_skip < uncompacted_.main)) {
       const Revision end =
@@ -310,8 +284,8 @@ class CoverageMeter {
 
 void LinkLeaves(ScannedFile& file, std::span<const KeyTree> trees, std::uint64_t opened) {
   LeafLinker linker(file);
-  linker.MarkOpenedTree(opened);
   linker.LinkNeighbours();
+  linker.MarkOpenedTree(opened);
   for (const KeyTree& tree : trees) linker.LinkTree(tree);
   for (const KeyTree& tree : trees) {
     linker.DistrustJumpsTo(tree.finished + 1);

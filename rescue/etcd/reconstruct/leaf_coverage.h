@@ -4,8 +4,6 @@
 //  - Above the last compaction, every revision has to be there.
 //  - Below it, a leaf shows that nothing was left between two of its records, and a branch shows
 //    the same for two of its leaves. Records are only ever removed, so this stays true.
-//  - Free pages of different ages can fit each other by chance. They show nothing about a span in
-//    which the newest tree has a leaf.
 #pragma once
 
 #include "rescue/etcd/mvcc/page_scan.h"
@@ -34,7 +32,6 @@ struct ScannedFile {
   PageScan scan;
   Revision first_kept;  // A tree shows that everything below this revision was compacted.
   std::optional<SupplementLimits> supplement = {};
-  bool is_tree_trusted = false;  // Its newest commit has failed no check.
 };
 
 // Notes in each leaf what the branches and the `trees` say about it. `opened` is the root page of
@@ -48,7 +45,6 @@ struct Coverage {
   std::uint64_t highest = 1;  // the highest revision that any page shows
   RevisionSet holes;          // revisions of which some records are missing, or may be
   RevisionSet suspect;        // revisions in the leaves that have a suspect value
-  RevisionSet overflowing;    // revisions in the leaves of several pages, which the WAL can confirm
 };
 
 // `compacted` is the revision of the last compaction.

@@ -6,7 +6,6 @@
 #include "rescue/etcd/reconstruct/key_selection.h"
 #include "rescue/etcd/reconstruct/root_state.h"
 #include "rescue/etcd/reconstruct/supplement.h"
-#include "rescue/etcd/reconstruct/user_recovery.h"
 
 namespace rescue::etcd {
 namespace {
@@ -39,13 +38,6 @@ std::uint64_t FindCurrentKeyRoot(const ScannedFile& file) {
   return keys && *keys ? (*keys)->root_page() : 0;
 }
 
-void DropPagesEndingBetween(std::uint64_t after, std::uint64_t before, PageScan& scan) {
-  const auto is_between = [&](const Revision& it) { return after < it.main && it.main < before; };
-  std::erase_if(scan.leaves, [&](const KeyLeaf& it) { return is_between(it.last); });
-  std::erase_if(scan.branches,
-                [&](const KeyBranch& it) { return is_between(it.children.back().first); });
-}
-
 class Reconstructor {
  public:
   explicit Reconstructor(const DamagedMember& member) : member_(member) {}
@@ -75,7 +67,6 @@ class Reconstructor {
                              fill.first_entry_read,
                              &keys.leases};
     ASSIGN_OR_RETURN(RootState state, RecoverRootState(roots_, member_, target));
-    RETURN_IF_ERROR(AddUsers(fill.consistent_index, state));
     CompareWithDatabase(fill, keys);
     MeasureLoss(fill, keys, std::move(state.doubts));
     RETURN_IF_ERROR(PlanEdits(std::move(keys.tree), state.buckets));
@@ -119,14 +110,8 @@ class Reconstructor {
     ASSIGN_OR_RETURN(auto opened, member_.data.Open(path));
     RETURN_IF_ERROR(AddFile(std::move(opened)));
     ScannedFile& file = files_.back();
-    file.is_tree_trusted = is_database && member_.is_tree_trusted;
-    const std::uint64_t limit =
-        file.is_tree_trusted ? DropUncommittedBump(file.scan) : kLargestRevision;
-    if (file.is_tree_trusted) RETURN_IF_ERROR(DropCommitBeforeBump(file));
     ASSIGN_OR_RETURN(auto roots, ReadRootPages(file));
-    std::erase_if(roots, [&](const RootPage& root) {
-      return IsOfFormerCluster(root) || root.keys.scheduled > limit;
-    });
+    std::erase_if(roots, [this](const RootPage& root) { return IsOfFormerCluster(root); });
     roots.resize(std::min(roots.size(), kMaxRootPages));
     std::vector<KeyTree> trees;
     for (RootPage& root : roots) {
@@ -135,32 +120,6 @@ class Reconstructor {
       roots_.push_back(root);
     }
     LinkLeaves(file, trees, is_database ? FindCurrentKeyRoot(file) : 0);
-    return {};
-  }
-
-  // An interrupted rescue has written the pages of its revision bump, but no meta page. Returns the
-  // highest revision that a page can have without that.
-  std::uint64_t DropUncommittedBump(PageScan& scan) const {
-    if (member_.log && LastEntryBeforeRescue(*member_.log) >= member_.ConsistentIndex())
-      return kLargestRevision;
-    const std::uint64_t limit = member_.backend->revision() + kRevisionUnit / 2;
-    DropPagesEndingBetween(limit, UINT64_MAX, scan);
-    if (scan.highest_put > limit) scan.highest_put = member_.backend->latest.main;
-    return limit;
-  }
-
-  // A rescue has bumped the revision after an interrupted commit. etcd repeats its writes above the bump.
-  Status DropCommitBeforeBump(ScannedFile& file) const {
-    if (!member_.backend->latest_is_marker) return {};
-    const auto database = bolt::Database::WithRoot(*file.file, member_.backend->meta);
-    ASSIGN_OR_RETURN(const auto keys, database.FindBucket(AsBytes(kKeyBucket)));
-    const std::uint64_t bump = member_.backend->latest.main;
-    std::uint64_t before = bump;
-    RETURN_IF_ERROR(keys->ForEachBack([&](ByteView key, ByteView, bool) {
-      before = DecodeRevision(key).value_or(Revision()).main;
-      return before == bump;
-    }));
-    DropPagesEndingBetween(before, bump, file.scan);
     return {};
   }
 
@@ -248,31 +207,14 @@ class Reconstructor {
     return result_.uses_wal ? std::move(fill) : FillWithoutWal(coverage, commit_);
   }
 
-  Status AddUsers(std::uint64_t index, RootState& state) {
-    // A backup of another history has other users.
-    const bool is_unproven = result_.supplement && result_.supplement->proven_until == 0;
-    const auto files = std::span(files_).first(files_.size() - (is_unproven ? 1 : 0));
-    ASSIGN_OR_RETURN(RecoveredUsers recovered,
-                     RecoverUsers(roots_, files, member_, index, result_.uses_wal));
-    result_.changes_users =
-        member_.backend &&
-        (member_.backend->users.roles_of_user != recovered.users.roles_of_user ||
-         member_.backend->users.permissions_of_role != recovered.users.permissions_of_role);
-    result_.loss.disables_auth = recovered.disables_auth;
-    if (!recovered.doubt.empty()) state.doubts.push_back(std::move(recovered.doubt));
-    state.buckets.merge(recovered.buckets);
-    return {};
-  }
-
   void CompareWithDatabase(const WalFill& fill, const SelectedKeys& keys) {
     const std::uint64_t latest = member_.backend ? member_.backend->latest.main : 0;
     // etcd would write the newer revisions again, as far as its WAL reaches.
     const bool restores = keys.first_restored && (*keys.first_restored <= latest ||
                                                   fill.consistent_index > member_.LastIndex());
     result_.changes_keys = restores || keys.drops_linked;
-    result_.changes_end = fill.consistent_index != member_.ConsistentIndex() ||
-                          fill.last_revision != latest ||
-                          (member_.backend && member_.backend->compacted > latest);
+    result_.changes_end =
+        fill.consistent_index != member_.ConsistentIndex() || fill.last_revision != latest;
   }
 
   void MeasureLoss(const WalFill& fill, SelectedKeys& keys, std::vector<std::string> doubts) {

@@ -15,9 +15,8 @@ struct Reconstruction {
   bool uses_wal = false;  // False: there is no WAL, or it has another history.
   // The pages have writes where the WAL has different ones, or have none of the WAL's writes.
   bool may_have_diverged = false;
-  bool changes_keys = false;   // It restores, corrects or removes records that etcd would serve.
-  bool changes_users = false;  // It has other users or roles.
-  bool changes_end = false;    // It has another consistent index or last revision.
+  bool changes_keys = false;  // It restores, corrects or removes records that etcd would serve.
+  bool changes_end = false;   // It has another consistent index or last revision.
 };
 
 // Returns nullopt if the files hold nothing to work with.

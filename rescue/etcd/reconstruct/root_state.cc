@@ -9,7 +9,7 @@ namespace {
 constexpr std::uint64_t kAssumedLeaseSeconds = 3600;
 
 // Buckets that change together, and the requests that change them.
-enum class BucketGroup { kSettings, kLeases, kMembers, kAlarms };
+enum class BucketGroup { kSettings, kLeases, kMembers, kUsers, kAlarms };
 struct GroupRow {
   BucketGroup group;
   std::vector<std::string_view> buckets;
@@ -19,7 +19,39 @@ const GroupRow kBucketGroups[] = {
     {BucketGroup::kSettings, {"meta", "cluster"}, ""},
     {BucketGroup::kLeases, {"lease"}, "Leases without keys may be missing or outdated"},
     {BucketGroup::kMembers, {"members", "members_removed"}, ""},
+    {BucketGroup::kUsers,
+     {"auth", "authUsers", "authRoles"},
+     "Users and roles may be missing or outdated, and authentication may be disabled: check "
+     "`etcdctl user list` before clients connect"},
     {BucketGroup::kAlarms, {"alarm"}, "An alarm may be missing or outdated"}};
+
+struct SmallBucket {
+  BucketRecords records;  // that etcd can read
+  bool is_intact = true;
+};
+
+// An absent bucket is empty.
+Result<SmallBucket> ReadSmallBucket(const bolt::Database& database, std::string_view name) {
+  SmallBucket result;
+  const auto read = [&]() -> Result<std::uint64_t> {
+    ASSIGN_OR_RETURN(const auto bucket, database.FindBucket(AsBytes(name)));
+    if (!bucket) return 0;
+    return bucket->ForEachBack([&](ByteView key, ByteView value, bool is_bucket) {
+      // The bucket's page may still hold a leaf of the key bucket.
+      const bool is_readable =
+          !is_bucket && !DecodeRevision(key) && kRecordRules.problem(name, key, value).empty();
+      if (is_readable) result.records.emplace(AsText(key), ToBytes(value));
+      result.is_intact = result.is_intact && is_readable;
+      return true;
+    });
+  };
+  const auto skipped_pages = read();
+  if (!skipped_pages && skipped_pages.error().kind != ErrorKind::kDataDamaged) {
+    return Fail(skipped_pages.error());
+  }
+  result.is_intact = result.is_intact && skipped_pages == 0U;
+  return result;
+}
 
 std::uint64_t RevisionIn(const BucketRecords& records, const std::string& key) {
   const auto found = records.find(key);
@@ -27,13 +59,6 @@ std::uint64_t RevisionIn(const BucketRecords& records, const std::string& key) {
 }
 
 Bytes EncodeNumber(std::uint64_t number) { return ToBytes(BytesOf(ub64(number))); }
-
-// If the buckets need several leaves, the last of them looks like a root page by itself.
-bool HasFirstBuckets(const bolt::Database& database) {
-  const auto first = database.FindBucket(AsBytes("auth"));
-  const auto last = database.FindBucket(AsBytes("members"));
-  return !first || first->has_value() || !last || !last->has_value();
-}
 
 class RootRecovery {
  public:
@@ -81,19 +106,23 @@ class RootRecovery {
         })) {
       return false;
     }
-    return group == BucketGroup::kLeases || !HasAlarmBetween(low, high);
+    return group == BucketGroup::kLeases || !IsChangedBetween(group, low, high);
   }
 
-  bool HasAlarmBetween(std::uint64_t low, std::uint64_t high) const {
+  bool IsChangedBetween(BucketGroup group, std::uint64_t low, std::uint64_t high) const {
+    const RequestKind kind =
+        group == BucketGroup::kUsers ? RequestKind::kAuth : RequestKind::kAlarm;
     return std::ranges::any_of(target_.window, [&](const WalRequest& it) {
-      return low < it.entry.index && it.entry.index <= high && it.request.alarm && ChangesRules(it);
+      return low < it.entry.index && it.entry.index <= high && it.request.kind == kind &&
+             ChangesRules(it);
     });
   }
 
-  // Without any sign of alarms, a gap in the WAL is no reason to warn of them.
+  // Without any sign of users or alarms, a gap in the WAL is no reason to warn of them.
   bool IsUnused(const GroupRow& row, const GroupSource& source) {
-    return row.group == BucketGroup::kAlarms && source.is_intact &&
-           state_.buckets["alarm"].empty() && !HasAlarmBetween(0, kLargestRevision);
+    return row.group != BucketGroup::kLeases && source.is_intact &&
+           state_.buckets[std::string(row.buckets.back())].empty() &&
+           !IsChangedBetween(row.group, 0, kLargestRevision);
   }
 
   // Prefers an intact root page that is up to date, then an intact one, then what is readable.
@@ -218,28 +247,6 @@ class RootRecovery {
 
 }  // namespace
 
-Result<SmallBucket> ReadSmallBucket(const bolt::Database& database, std::string_view name) {
-  SmallBucket result;
-  const auto read = [&]() -> Result<std::uint64_t> {
-    ASSIGN_OR_RETURN(const auto bucket, database.FindBucket(AsBytes(name)));
-    if (!bucket) return HasFirstBuckets(database) ? 0 : 1;
-    return bucket->ForEachBack([&](ByteView key, ByteView value, bool is_bucket) {
-      // The bucket's page may still hold a leaf of the key bucket.
-      const bool is_readable =
-          !is_bucket && !DecodeRevision(key) && kRecordRules.problem(name, key, value).empty();
-      if (is_readable) result.records.emplace(AsText(key), ToBytes(value));
-      result.is_intact = result.is_intact && is_readable;
-      return true;
-    });
-  };
-  const auto skipped_pages = read();
-  if (!skipped_pages && skipped_pages.error().kind != ErrorKind::kDataDamaged) {
-    return Fail(skipped_pages.error());
-  }
-  result.is_intact = result.is_intact && skipped_pages == 0U;
-  return result;
-}
-
 bolt::Database RootPage::database() const {
   bolt::Meta meta = file->meta;
   meta.root_page = page;
@@ -248,9 +255,6 @@ bolt::Database RootPage::database() const {
 
 Result<std::vector<RootPage>> ReadRootPages(const ScannedFile& file) {
   std::vector<RootPage> roots;
-  std::vector<RootPage> parts;
-  std::uint64_t highest = 1;
-  for (const KeyLeaf& leaf : file.scan.leaves) highest = std::max(highest, leaf.last.main);
   for (const std::uint64_t page : file.scan.roots) {
     RootPage root;
     root.file = &file;
@@ -264,13 +268,8 @@ Result<std::vector<RootPage>> ReadRootPages(const ScannedFile& file) {
     const std::uint64_t finished = RevisionIn(settings.records, "finishedCompactRev");
     const std::uint64_t scheduled = RevisionIn(settings.records, "scheduledCompactRev");
     root.keys = {(*keys)->root_page(), finished, std::max(finished, scheduled)};
-    // A revision that no page has reached is corrupt, unless both records name it.
-    if (root.keys.scheduled > highest) {
-      root.keys.finished = root.keys.scheduled = std::min(finished, scheduled);
-    }
-    (HasFirstBuckets(root.database()) ? roots : parts).push_back(root);
+    roots.push_back(root);
   }
-  if (roots.empty()) roots = std::move(parts);
   std::ranges::stable_sort(roots, std::greater(), [](const RootPage& root) {
     return std::tuple(root.consistent_index, root.keys.scheduled, root.keys.finished,
                       root.has_meta_page);

@@ -1,6 +1,5 @@
-// The small buckets of a database: the consistent index, leases, members and alarms. The
-// users are in user_recovery.h.
-// Each commit writes a new root page for them, so a corrupt file usually
+// Everything in a database but its keys: the consistent index, leases, members, users and alarms.
+// These buckets are small, and each commit writes a new root page for them, so a corrupt file usually
 // holds several versions.
 #pragma once
 
@@ -12,13 +11,6 @@ namespace rescue::etcd {
 
 using BucketRecords = std::map<std::string, Bytes>;
 using SmallBuckets = std::map<std::string, BucketRecords>;
-
-struct SmallBucket {
-  BucketRecords records;  // that etcd can read
-  bool is_intact = true;
-};
-// An absent bucket is empty, unless the root page is only the last leaf of a larger root.
-Result<SmallBucket> ReadSmallBucket(const bolt::Database& database, std::string_view name);
 
 struct RootPage {
   const ScannedFile* file = nullptr;

@@ -48,6 +48,17 @@ bool HasWritingBranches(const Operation& operation) {
          std::ranges::any_of(operation.failure, writes);
 }
 
+// Returns true if no request has written the revision, and this one puts its value under a key of
+// the same length.
+bool HasCorruptName(const KeyRequest& request, const RevisionRecords& revision) {
+  if (revision.writer || revision.records.size() != 1) return false;
+  const HeldRecord& held = revision.records.front();
+  return AnyWrite(request, [&](const Operation& write) {
+    return !write.value.empty() && write.key.size() == held.key.size() &&
+           DigestOf(write.value) == held.state.value;
+  });
+}
+
 class SegmentReplayer {
  public:
   SegmentReplayer(const ReplayEvidence& evidence, std::uint64_t revision, Presume presume)
@@ -78,10 +89,7 @@ class SegmentReplayer {
       return written->second;
     }
     KnownState known = evidence_.history.At(key, start_);
-    if (known.is_compacted && start_ >= evidence_.compacted &&
-        !evidence_.explained.ContainsAll(known.revision, evidence_.compacted)) {
-      known.state = {};
-    }
+    if (known.is_compacted && start_ >= evidence_.compacted) known.state = {};
     return known;
   }
 
@@ -118,12 +126,11 @@ class SegmentReplayer {
                        std::set<std::string_view>& inexact) const {
     const KeyRequest& request = write.request();
     const auto guard = FindGuard(request);
-    const bool ignores_keys = IgnoresKeys(request.operation);
     Effect existing;
     for (const std::string_view key : evidence_.history.KeysOf(request)) {
       KnownState known = LastState(key);
       const bool is_current = IsCurrent(key, known);
-      effect.is_certain = effect.is_certain && (is_current || ignores_keys);
+      effect.is_certain = effect.is_certain && (is_current || IgnoresKeys(request.operation));
       if (guard && NamesMissingWrite(*guard, known)) {
         const std::uint64_t created = known.state.created;
         known.state = {created != 0 ? created : guard->revision, guard->revision,
@@ -271,6 +278,12 @@ class SegmentReplayer {
 };
 
 }  // namespace
+
+const RevisionRecords* ReplayEvidence::Find(std::uint64_t revision) const {
+  const auto found =
+      std::ranges::lower_bound(revisions, revision, std::greater(), &RevisionRecords::main);
+  return found != revisions.end() && found->main == revision ? &*found : nullptr;
+}
 
 ReplayedSegment ReplaySegment(const ReplayEvidence& evidence, std::span<const PendingWrite> writes,
                               std::uint64_t revision, Presume presume) {

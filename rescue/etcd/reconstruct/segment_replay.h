@@ -21,8 +21,6 @@ struct PendingWrite {
   bool has_unknown_lease = false;
   std::uint64_t anchor = 0;  // its revision, if that is certain
   bool is_matched = false;   // The pages have a revision that it can have written.
-  bool is_final = false;     // It only puts keys without a lease, and no later request names them.
-  bool needs_replay = true;  // False: the pages have all that it wrote, and the revision before.
 
   std::uint64_t index() const { return logged->entry.index; }
   const KeyRequest& request() const { return logged->request; }
@@ -61,7 +59,8 @@ struct ReplayEvidence {
   const RevisionSet& explained;  // revisions whose writes the history has in full
   std::uint64_t compacted = 0;
 
-  const RevisionRecords* Find(std::uint64_t main) const { return FindRevision(revisions, main); }
+  // Returns nullptr if the pages have nothing of this revision.
+  const RevisionRecords* Find(std::uint64_t revision) const;
 };
 
 // Replays `writes`, starting after `revision`, until they end or one cannot be decided. With

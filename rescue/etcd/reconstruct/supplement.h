@@ -2,7 +2,7 @@
 //
 // A record never changes, so any copy of the same history can supply it. A put that is identical in
 // both files proves a common history up to its revision, and nothing after the last such put is
-// used. Members and leases stay the member's own, and so do the users, unless they are lost.
+// used. Everything but the keys, such as members, users and leases, stays the member's own.
 #pragma once
 
 #include "rescue/etcd/reconstruct/affected_keys.h"

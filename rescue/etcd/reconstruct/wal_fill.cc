@@ -6,35 +6,6 @@
 namespace rescue::etcd {
 namespace {
 
-// Looks for the request that wrote the first intact revision after `wanted`, so that the windows
-// between it and `end` need not be aligned. Returns nullopt if that would save little.
-Result<std::optional<WalPosition>> FindShortcut(const FillSources& sources,
-                                                const raftlog::Log& readable,
-                                                const WalPosition& end, std::uint64_t wanted) {
-  const std::uint64_t revision = wanted + 1;
-  if (revision >= sources.pages.CountBack(end.revision, kFillWindow.changes)) return std::nullopt;
-  std::vector<HeldRecord> held;
-  RETURN_IF_ERROR(sources.pages.ForEach(revision, revision, [&](const MergedRecord& it) {
-    held.push_back({it.record.revision, std::string(AsText(it.record.key)), it.state()});
-  }));
-  // A request takes at most one revision, so this many newer ones cannot have written it.
-  std::uint64_t newer = end.revision - revision;
-  raftlog::EntryReader reader(sources.data, readable);
-  for (const raftlog::EntryRef& entry : readable.entries | std::views::reverse) {
-    if (held.empty()) break;
-    if (entry.index > end.index || !entry.has_request()) continue;
-    if (newer > 0) {
-      --newer;
-      continue;
-    }
-    ASSIGN_OR_RETURN(const auto request, ReadKeyRequest(reader, entry));
-    if (request && NamedWrites(*request).MayLeaveAll(held)) {
-      return WalPosition{.index = entry.index, .revision = revision};
-    }
-  }
-  return std::nullopt;
-}
-
 // Fills the revisions up to `highest`, from the newest window to the oldest that is needed. Returns
 // the revision at which it has stopped. `sets_end`: no entries come after these.
 Result<std::uint64_t> FillWindows(const FillSources& sources, std::uint64_t highest, bool sets_end,
@@ -58,30 +29,14 @@ Result<std::uint64_t> FillWindows(const FillSources& sources, std::uint64_t high
   };
   Activity activity("searching the WAL", bytes_from(0));
   WalPosition end{.index = kNoEntryLimit, .revision = highest};
-  bool takes_shortcuts = true;
-  for (bool is_first = true; is_first || is_needed(0, end.revision); is_first = false) {
-    const bool is_newest = is_first && sets_end;
-    std::optional<WalPosition> shortcut;
-    if (takes_shortcuts && !is_first && !has_holes_after_wal()) {
-      const std::uint64_t wanted = std::max(
-          {fill.holes.HighestUpTo(end.revision), sources.coverage.suspect.HighestUpTo(end.revision),
-           sources.coverage.overflowing.HighestUpTo(end.revision)});
-      ASSIGN_OR_RETURN(shortcut, FindShortcut(sources, readable, end, wanted));
-    }
-    const WalPosition long_way = std::exchange(end, shortcut.value_or(end));
+  for (bool is_newest = sets_end; is_newest || is_needed(0, end.revision); is_newest = false) {
     ASSIGN_OR_RETURN(auto window, ReadWalWindow(sources.data, readable, end.index, kFillWindow));
     if (window.empty() && !is_newest) break;
     const std::uint64_t first_entry = window.empty() ? 1 : window.back().entry.index;
     WindowFill part(sources, readable, std::move(window), fill);
     RETURN_IF_ERROR(part.AlignUpTo(end.revision));
-    // Only an anchor proves that the shortcut has ended at the right request.
-    if (shortcut && !part.HasAnchorAt(end.revision)) {
-      takes_shortcuts = false;
-      end = long_way;
-      continue;
-    }
     const auto oldest = part.OldestAnchor();
-    if (is_first || is_needed(oldest ? oldest->revision - 1 : 0, end.revision)) {
+    if (is_newest || is_needed(oldest ? oldest->revision - 1 : 0, end.revision)) {
       RETURN_IF_ERROR(part.Fill(is_newest));
       if (is_newest) part.Finish();
       if (has_holes_after_wal()) part.SupplyMissingWrites();
@@ -116,8 +71,7 @@ Status FillFromBeforeGap(const FillSources& sources, std::uint64_t highest, WalF
   const auto is_explained_twice = [&](const auto& range) {
     return fill.explained.ContainsAny(range.first, range.second);
   };
-  if (older.conflicts > (older.has_corrupt_name ? 1U : 0U) ||
-      std::ranges::any_of(older.explained.ranges(), is_explained_twice)) {
+  if (older.conflicts > 0 || std::ranges::any_of(older.explained.ranges(), is_explained_twice)) {
     return {};
   }
   fill.records.merge(older.records);

@@ -54,20 +54,18 @@ struct WalFill {
   std::map<Revision, SuppliedRecord> records;
   RevisionSet explained;  // All writes of these revisions are known.
   RevisionSet verified;   // The WAL confirms the values that the pages have of these.
-  RevisionSet alive;      // The WAL shows that no compaction can have removed these.
   RevisionSet holes;      // that remain
   std::vector<KeyDoubt> doubts;
   // Revisions that the WAL confirms, and revisions of the pages that no request has written.
   std::uint64_t agreements = 0;
   std::uint64_t conflicts = 0;
-  bool has_corrupt_name = false;  // That is all that the last conflict consists of.
   // etcd has run without some writes, and has given their revisions to later ones.
   bool has_reused_revisions = false;
 
   std::uint64_t consistent_index = 0;
   std::uint64_t last_revision = 0;
   bool has_unknown_end = false;  // The last writes up to the consistent index may be missing.
-  std::vector<WalRequest> other_requests;  // that name no keys and were not rejected, newest first
+  std::vector<WalRequest> other_requests;  // that do not name keys, newest first
   std::uint64_t first_entry_read = 0;      // for `other_requests`
   std::vector<WalCompaction> compactions;  // among `other_requests`, oldest first
   // If the WAL is older than the pages: the last revision that it explains. Otherwise 0.

@@ -111,10 +111,7 @@ void WindowFill::EndAtNewestRecord() {
   const auto writer = revisions_.empty() ? std::nullopt : revisions_.front().writer;
   std::uint64_t index = committed_index();
   fill_.last_revision = highest();
-  // The page of the root's key bucket may hold a later version of it.
-  const bool is_ahead_of_root = position_ && !is_misaligned_ &&
-                                committed_index() <= position_->run_end && IsWalOlderThanPages();
-  fill_.has_unknown_end = CommittedRevision() != highest() || is_ahead_of_root;
+  fill_.has_unknown_end = CommittedRevision() != highest();
   if (fill_.has_unknown_end && writer) {
     index = std::max(index, window_[*writer].entry.index);
   } else if (fill_.has_unknown_end && position_) {

@@ -42,7 +42,6 @@ class WindowFill {
   // The sender of a guarded write has seen the revision that it names.
   void NoteLostRevisions();
   std::optional<WalPosition> OldestAnchor() const;
-  bool HasAnchorAt(std::uint64_t revision) const;
   std::vector<WalRequest> TakeOtherRequests();
 
  private:
@@ -58,9 +57,6 @@ class WindowFill {
   bool StartsNewCluster() const;
   std::uint64_t RunEndAt(std::uint64_t index) const;
   Status ListWrites();
-  void MarkFinalWrites();
-  bool IsWholeOnPages(const PendingWrite& write) const;
-  void SelectWritesToReplay();
   Status ReadHistory();
 
   // window_segments.cc
@@ -79,8 +75,6 @@ class WindowFill {
   void Accept(const ReplayedSegment& segment);
   void Supply(const ReplayedWrite& write);
   void SupplyRecord(const Revision& revision, const WrittenRecord& written, bool is_exact);
-  Status CorrectRecords();
-  std::optional<ByteView> FindKeptValue(const WrittenRecord& record) const;
   bool IsWrittenElsewhere(const RevisionRecords& revision);
 
   // window_end.cc
@@ -102,7 +96,6 @@ class WindowFill {
   std::uint64_t first_revision_ = 0;        // that was read for `revisions_`
   std::vector<Anchor> anchors_;
   std::vector<PendingWrite> writes_;  // oldest first
-  std::set<std::uint64_t> rejected_;  // the entries that alarms or permissions have stopped
   std::optional<KeyHistory> history_;
   std::optional<WalPosition> position_;
   bool leaves_rest_to_etcd_ = false;

@@ -49,10 +49,8 @@ class LeaseStates {
 Status WindowFill::AlignUpTo(std::uint64_t highest) {
   const std::uint64_t records = kFillWindow.changes + kMaxRecordsAhead;
   first_revision_ = sources_.pages.CountBack(highest, records);
-  bool is_tree_trusted = false;
   RETURN_IF_ERROR(sources_.pages.ForEach(first_revision_, highest, [&](const MergedRecord& it) {
     if (it.trust == Trust::kCorrupt) return;
-    is_tree_trusted = is_tree_trusted || it.source.file->is_tree_trusted;
     const std::uint64_t main = it.record.revision.main;
     if (it.is_reused && main > sources_.pages.compacted()) fill_.has_reused_revisions = true;
     if (revisions_.empty() || revisions_.back().main != main) revisions_.emplace_back().main = main;
@@ -60,19 +58,8 @@ Status WindowFill::AlignUpTo(std::uint64_t highest) {
         {it.record.revision, std::string(AsText(it.record.key)), it.state()});
   }));
   std::ranges::reverse(revisions_);
-  anchors_ = FindAnchors(window_, revisions_, MatchRevisions(window_, revisions_));
-  // A request that a sound commit has not applied can only repeat one of its records.
-  const auto is_repetition = [&](std::size_t position, std::uint64_t revision) {
-    return is_tree_trusted && window_[position].entry.index > committed_index() &&
-           revision <= sources_.commit.last_revision.value_or(0);
-  };
-  std::erase_if(anchors_,
-                [&](const Anchor& it) { return is_repetition(it.position, it.revision); });
-  for (RevisionRecords& revision : revisions_) {
-    if (!revision.writer || !is_repetition(*revision.writer, revision.main)) continue;
-    revision.writer.reset();
-    revision.is_anchor = false;
-  }
+  MatchRevisions(window_, revisions_);
+  anchors_ = FindAnchors(window_, revisions_);
   for (const Anchor& anchor : anchors_) {
     timeline_.AddWrite(window_[anchor.position].entry.index, anchor.revision);
   }
@@ -89,14 +76,9 @@ std::optional<WalPosition> WindowFill::OldestAnchor() const {
   return WalPosition{.index = window_[anchor.position].entry.index, .revision = anchor.revision};
 }
 
-bool WindowFill::HasAnchorAt(std::uint64_t revision) const {
-  return compat::Contains(anchors_, revision, &Anchor::revision);
-}
-
 std::vector<WalRequest> WindowFill::TakeOtherRequests() {
-  std::erase_if(window_, [this](const WalRequest& it) {
-    return (it.request.MayWrite() && it.request.kind != RequestKind::kLeaseRevoke) ||
-           rejected_.contains(it.entry.index);
+  std::erase_if(window_, [](const WalRequest& it) {
+    return it.request.MayWrite() && it.request.kind != RequestKind::kLeaseRevoke;
   });
   return std::move(window_);
 }
@@ -137,7 +119,6 @@ Status WindowFill::ListWrites() {
     write.run_end = run_end;
     const KeyRequest& request = write.request();
     if (request.MayWrite() || GrantsLease(request)) write.is_admitted = admission.Admits(request);
-    if (write.is_admitted.is_no()) rejected_.insert(write.index());
     if (request.kind == RequestKind::kCompaction) {
       compactions_.push_back({write.index(), request.compaction, admission.Admits(request)});
     }
@@ -149,63 +130,9 @@ Status WindowFill::ListWrites() {
   return {};
 }
 
-// Only for the newest window. At an election, a forced new cluster may have replaced entries.
-void WindowFill::MarkFinalWrites() {
-  if (sources_.pages.compacted() == 0 || sources_.log.end.kind != raftlog::LogEndKind::kClean ||
-      sources_.log.Find(committed_index()) == nullptr) {
-    return;
-  }
-  TouchedKeys later;
-  for (PendingWrite& write : writes_ | std::views::reverse) {
-    if (write.logged->entry.term != sources_.log.Find(committed_index())->term &&
-        write.index() < committed_index()) {
-      break;
-    }
-    write.is_final = write.request().kind != RequestKind::kLeaseRevoke &&
-                     !AnyWrite(write.request(), [&](const Operation& it) {
-                       return it.kind != Operation::Kind::kPut || it.lease != 0 || it.keeps_lease ||
-                              later.Contains(it.key);
-                     });
-    if (write.is_final && write.anchor != 0) fill_.alive.Add(write.anchor, write.anchor);
-    later.Add(write.request());
-  }
-}
-
-// Returns true if the pages have a record for each key that the request names.
-bool WindowFill::IsWholeOnPages(const PendingWrite& write) const {
-  const RevisionRecords* const held = FindRevision(revisions_, write.anchor);
-  if (held == nullptr || !held->is_anchor || &window_[*held->writer] != write.logged ||
-      held->main <= sources_.pages.compacted() || fill_.holes.Contains(held->main)) {
-    return false;
-  }
-  std::size_t count = 0;
-  const bool has_range = AnyWrite(write.request(), [&](const Operation& it) {
-    ++count;
-    return !it.range_end.empty();
-  });
-  return !has_range && count == held->records.size() &&
-         count == held->records.back().revision.sub + 1;
-}
-
-// Most writes are whole on the pages, directly after another such write.
-void WindowFill::SelectWritesToReplay() {
-  bool follows_whole = !position_;
-  for (std::size_t i = 0; i < writes_.size(); ++i) {
-    PendingWrite& write = writes_[i];
-    const bool is_whole = IsWholeOnPages(write);
-    const bool is_next = i == 0 || (writes_[i - 1].anchor + 1 == write.anchor &&
-                                    writes_[i - 1].run_end == write.run_end);
-    write.needs_replay = !(std::exchange(follows_whole, is_whole) && is_whole && is_next);
-  }
-}
-
 Status WindowFill::ReadHistory() {
-  std::vector<const KeyRequest*> requests;
-  for (const PendingWrite& write : writes_ | std::views::reverse) {
-    if (write.needs_replay) requests.push_back(&write.request());
-  }
-  history_.emplace(requests);
-  if (requests.empty()) return {};
+  history_.emplace(window_);
+  if (writes_.empty()) return {};
   const std::uint64_t last = revisions_.empty() ? first_revision_ : revisions_.front().main;
   return sources_.pages.ForEach(0, last, [&](const MergedRecord& it) {
     const std::string_view key = AsText(it.record.key);

@@ -1,6 +1,5 @@
 // Turns explained writes into records, and unexplained ones into doubts.
 #include "rescue/etcd/mvcc/bump.h"
-#include "rescue/etcd/mvcc/corrupt_records.h"
 #include "rescue/etcd/reconstruct/window_fill.h"
 
 namespace rescue::etcd {
@@ -85,24 +84,13 @@ void WindowFill::Supply(const ReplayedWrite& write) {
       fill_.records[record.revision] = {};
       history_->Remove(record.key, write.revision);
     }
-    const KeyRequest& request = write.write->request();
-    if (!NamesKeyOf(request, *held) && !IsWrittenElsewhere(*held)) {
-      ++fill_.conflicts;
-      fill_.has_corrupt_name = HasCorruptName(request, *held);
-    }
+    if (!NamesKeyOf(write.write->request(), *held) && !IsWrittenElsewhere(*held)) ++fill_.conflicts;
   }
-  bool lacks_value = false;
   for (std::size_t at = 0; at < write.records.size(); ++at) {
-    WrittenRecord record = write.records[at];
-    const bool was_removed =
-        is_on_pages[at] ? history_->At(record.key, write.revision).is_compacted
-                        : held == nullptr && write.revision <= sources_.pages.compacted() &&
-                              !sources_.coverage.holes.Contains(write.revision);
-    history_->Add(record.key, {write.revision, record.state, record.is_exact, was_removed});
+    const WrittenRecord& record = write.records[at];
+    history_->Add(record.key, {write.revision, record.state, record.is_exact});
     if (is_on_pages[at]) continue;
-    if (!record.deletes() && !record.value) record.value = FindKeptValue(record);
     if (!record.deletes() && !record.value) {
-      lacks_value = lacks_value || write.revision > sources_.pages.compacted();
       fill_.doubts.push_back({record.key, write.revision, Harm::kLost});
       continue;
     }
@@ -110,46 +98,7 @@ void WindowFill::Supply(const ReplayedWrite& write) {
   }
   fill_.explained.Add(write.revision, write.revision);
   fill_.verified.Add(write.revision, write.revision);
-  if (write.write->is_final && !write.is_presumed) fill_.alive.Add(write.revision, write.revision);
-  // etcd's replay of later requests may depend on that key.
-  if (!lacks_value) fill_.holes.Remove(write.revision, write.revision);
-}
-
-// A request can keep a key's value, which an earlier one may have put.
-std::optional<ByteView> WindowFill::FindKeptValue(const WrittenRecord& record) const {
-  std::optional<ByteView> value;
-  for (const WalRequest& it : window_) {
-    ForEachWrite(it.request, [&](const Operation& write) {
-      if (write.key == record.key && DigestOf(write.value) == record.state.value)
-        value = write.value;
-    });
-    if (value) break;
-  }
-  return value;
-}
-
-// This needs no replay, so it also works where the outcome of nearby requests is unknown.
-Status WindowFill::CorrectRecords() {
-  const auto read_value = [&](const Revision& revision) -> Result<std::optional<Bytes>> {
-    std::optional<std::pair<LeafInFile, std::uint32_t>> place;
-    RETURN_IF_ERROR(
-        sources_.pages.ForEach(revision.main, revision.main, [&](const MergedRecord& it) {
-          // Beside an intact tree, etcd may have overwritten a part of any free page.
-          const bool matters = it.is_linked || !it.source.file->is_tree_trusted;
-          if (it.record.revision == revision && matters) place = {it.source, it.position};
-        }));
-    if (!place) return std::nullopt;
-    ASSIGN_OR_RETURN(const LeafContent leaf, place->first.Read());
-    return ToBytes(leaf.records[place->second].record.value);
-  };
-  ASSIGN_OR_RETURN(const auto corrupt,
-                   FindCorruptRecords(readable_, window_, revisions_, read_value));
-  for (const auto& [revision, key, value] : corrupt) {
-    const auto& held = FindRevision(revisions_, revision.main)->records;
-    const KeyState& state = std::ranges::find(held, revision, &HeldRecord::revision)->state;
-    SupplyRecord(revision, {std::string(key), state, value}, /*is_exact=*/true);
-  }
-  return {};
+  fill_.holes.Remove(write.revision, write.revision);
 }
 
 void WindowFill::SupplyRecord(const Revision& revision, const WrittenRecord& written,

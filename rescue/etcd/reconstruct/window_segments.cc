@@ -5,25 +5,16 @@ namespace rescue::etcd {
 
 Status WindowFill::Fill(bool is_newest) {
   RETURN_IF_ERROR(ListWrites());
-  if (is_newest) MarkFinalWrites();
-  RETURN_IF_ERROR(CorrectRecords());
+  RETURN_IF_ERROR(ReadHistory());
   if (StartsNewCluster()) {
     position_ = WalPosition{0, 0, RunEndAt(1), 1};
   } else if (is_newest && (!OldestAnchor() || OldestAnchor()->index > committed_index())) {
     StartAtLastCommit();
   }
   if (position_) timeline_.AddState(position_->index, position_->revision);
-  // A WAL that is older than the pages needs the history of every key (older_wal.cc).
-  if (is_newest ? HasAnchorAt(highest()) : fill_.end_of_older_wal == 0) SelectWritesToReplay();
-  RETURN_IF_ERROR(ReadHistory());
   for (std::size_t i = 0; i < writes_.size(); ++i) {
     if (writes_[i].anchor == 0) continue;
     if (is_newest && writes_[i].anchor > highest() && writes_[i].index() > LastWantedEntry()) break;
-    if (const PendingWrite& write = writes_[i]; !write.needs_replay) {
-      fill_.explained.Add(write.anchor, write.anchor);
-      position_ = WalPosition{i + 1, write.index(), write.run_end, write.anchor};
-      continue;
-    }
     if (position_ && (ExplainSegment(i) || DropFalseAnchor(i))) continue;
     if (is_newest && position_ && HasHolesUpTo(writes_[i].anchor) && CanLeaveRestToEtcd()) {
       leaves_rest_to_etcd_ = true;

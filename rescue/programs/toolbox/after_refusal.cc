@@ -68,12 +68,9 @@ std::vector<report::AnswerLine> CommandLines(const RefusedCommand& refused,
   if (error.code == "ephemeral-data") return {};
   if (NeedsUndo(refused)) return {{"next", words.next.undo, true}};
   const bool undoes = command == session::Command::kUndo;
-  if (undoes && error.code == "changed-since") {
-    std::vector<report::AnswerLine> lines;
-    if (!outcome.journals.empty() && !report::CheckUndo(outcome))
-      lines = {{"next", words.next.way, true}};
-    report::SayNote("way back", error.steps, lines);
-    return lines;
+  if (undoes && error.code == "changed-since" && !outcome.journals.empty() &&
+      !report::CheckUndo(outcome)) {
+    return {{"next", words.next.way, true}};
   }
   const bool lacks_only_target = words.is_guess && error.code == "no-target" && commands.empty();
   if (error.code == "not-confirmed" || lacks_only_target) {

@@ -112,6 +112,7 @@ Status Conversation::Preview() {
   request_->before_undo = undoes;
   request_->change.advise = words_.places.json && !request_->change.source.restores();
   RETURN_IF_ERROR(RunPipeline());
+  if (undoes) RETURN_IF_ERROR(report::CheckUndo(outcome_));
   if (outcome_.nothing_to_do()) return {};
   return Fail(NotConfirmed(consent_, words_.places.json, "nothing was written", "write"));
 }

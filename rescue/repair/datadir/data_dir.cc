@@ -31,6 +31,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
+constexpr std::string_view kJournalSuffix = ".etcd-rescue";
+
 // Who it is, and how it is stopped here.
 std::unexpected<Error> InUse(std::string_view path, const UniqueFd& fd, const node::Node& host) {
   struct stat status{};

@@ -15,8 +15,6 @@ namespace rescue::datadir {
 
 using node::NodeFacts;
 
-inline constexpr std::string_view kJournalSuffix = ".etcd-rescue";
-
 // Where the journals of a data directory lie: a directory in a file system.
 struct JournalPlace {
   std::unique_ptr<RealFileSystem> files;

@@ -5,7 +5,6 @@
 #include "rescue/etcd/inspect/findings.h"
 #include "rescue/etcd/inspect/identity.h"
 #include "rescue/etcd/plan/compaction.h"
-#include "rescue/repair/datadir/original_files.h"
 #include "rescue/repair/pipeline/bump_basis.h"
 #include "rescue/repair/pipeline/change.h"
 #include "rescue/repair/pipeline/locked_build.h"
@@ -272,7 +271,6 @@ Result<std::string> FromItself::Plan(const Context& context, Place& place, Plann
   RETURN_IF_ERROR(PrepareForNode(target, plan));
   RETURN_IF_ERROR(datadir::RefuseLinked(target, plan.edits));
   RETURN_IF_ERROR(CheckRoomForCompaction(target, plan));
-  RETURN_IF_ERROR(datadir::PlanOriginal(target, findings, plan));
   // A running etcd writes on: what was confirmed beside it is what the plan means, not its bytes.
   const std::string meaning = MeaningOf(plan);
   const bool is_shown = context.request.command != Command::kApply || context.request.confirm;
@@ -314,8 +312,7 @@ Status FromItself::PlanAgain(const Context& context, Place& place, Rehearsed& re
   // An etcd that ran meanwhile has written on; to a disk nobody writes.
   const bool same = plan.fingerprint == expected.fingerprint ||
                     (target.volume == nullptr && MeaningOf(plan) == MeaningOf(expected));
-  RETURN_IF_ERROR(datadir::PlanOriginal(target, findings, plan));
-  if (!same || (plan.original.empty() && !expected.original.empty())) return IsStale("rehearsed");
+  if (!same) return IsStale("rehearsed");
   RETURN_IF_ERROR(RehearsePlan(target, findings, std::move(plan), result));
   return {};
 }
@@ -324,9 +321,9 @@ Result<std::string> FromItself::Apply(const Context& /*context*/, const Place& p
                                       Applied& result) {
   const datadir::Target& target = place.target();
   const etcd::Plan& plan = rehearsed_->plan();
-  const etcd::Findings& findings = findings_again_ ? *findings_again_ : *result.findings;
-  RETURN_IF_ERROR(etcd::PromiseKeys(*target.data, findings, plan, result.plan->state));
-  RETURN_IF_ERROR(datadir::KeepOriginal(target, findings, plan));
+  RETURN_IF_ERROR(etcd::PromiseKeys(*target.data,
+                                    findings_again_ ? *findings_again_ : *result.findings, plan,
+                                    result.plan->state));
   edit::Builder* builder = plan.builder.get();
   std::optional<LockedBuild> locked;
   if (plan.compacts_database()) {
@@ -334,13 +331,10 @@ Result<std::string> FromItself::Apply(const Context& /*context*/, const Place& p
   }
   // On a running node, etcd may write to the files too.
   if (target.volume != nullptr) result.written = edit::PredictVersions(*target.data, plan.edits);
-  const std::string note = datadir::JournalNoteOf(plan);
-  auto applied = edit::Apply(*target.data, *target.journal.files, target.journal.directory,
-                             plan.edits, note, builder, place.CheckAfterLastEdit());
-  if (!applied && applied.error().kind != ErrorKind::kUnfinishedJournal) {
-    datadir::RemoveOriginal(target, note);
-  }
-  ASSIGN_OR_RETURN(result.applied, std::move(applied));
+  ASSIGN_OR_RETURN(
+      result.applied,
+      edit::Apply(*target.data, *target.journal.files, target.journal.directory, plan.edits,
+                  std::string(etcd::Name(plan.strategy)), builder, place.CheckAfterLastEdit()));
   return ApplyText(*result.applied, target);
 }
 

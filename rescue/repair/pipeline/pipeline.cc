@@ -89,7 +89,7 @@ Status RunPipeline(const Request& request, PlaceMaker make_place, std::unique_pt
     Session session{.context = Context(complete, observer, outcome),
                     .make_place = make_place,
                     .change = std::move(change)};
-    Status done = Close(session, OfferOriginal(session, ExplainEnd(session, RunCommand(session))));
+    Status done = Close(session, ExplainEnd(session, RunCommand(session)));
     if (!done && !IsPlanProven(outcome, done.error())) outcome.plan.reset();
     return done;
   } catch (const std::exception& exception) {

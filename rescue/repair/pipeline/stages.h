@@ -50,8 +50,6 @@ Result<etcd::BootVerdict> SimulateStart(const Instance& instance, const Planned&
 
 // The command undo: find, unlock, and roll back the newest journal.
 Status Undo(Session& session);
-// Adds the way back to the refusal of an undo that comes too late.
-Status OfferOriginal(const Session& session, Status done);
 
 // ---- diagnose.cc ----
 

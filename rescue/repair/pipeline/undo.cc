@@ -2,7 +2,6 @@
 #include "rescue/common/base/json.h"
 #include "rescue/etcd/inspect/zeroed_sectors.h"
 #include "rescue/repair/datadir/interrupted_apply.h"
-#include "rescue/repair/datadir/original_files.h"
 #include "rescue/repair/pipeline/stages.h"
 #include "rescue/repair/report/answer.h"
 #include "rescue/repair/report/markdown.h"
@@ -41,13 +40,10 @@ Status RollBack(const Instance& instance) {
   const datadir::Target& target = instance.target();
   return instance.context.Do(Stage::kUndo, [&]() -> Result<std::string> {
     const std::size_t deleted_files = CountDeletedFiles(target.journal);
-    ASSIGN_OR_RETURN(const auto journals, ListJournals(target));
     ASSIGN_OR_RETURN(const auto starts, datadir::PlanRevertingStarts(target));
     RETURN_IF_ERROR(edit::Revert(*target.data, starts.edits));
     ASSIGN_OR_RETURN(const auto undone, starts.outcome ? *starts.outcome : UndoEdits(target));
     report::RemoveReport(*target.journal.files, target.journal.directory, undone);
-    const auto journal = std::ranges::find(journals, undone.journal_name, &edit::JournalInfo::name);
-    if (journal != journals.end()) datadir::RemoveOriginal(target, journal->note);
     instance.context.Publish(
         report::Undone{undone, etcd::WithZeroedSectors(*target.data).any(), deleted_files});
     RETURN_IF_ERROR(ReadJournals(instance));
@@ -68,18 +64,6 @@ Status ConfirmUndo(Session& session, Place& found) {
 }
 
 }  // namespace
-
-Status OfferOriginal(const Session& session, Status done) {
-  const Request& request = session.context.request;
-  const bool undoes = request.command == Command::kUndo || request.before_undo;
-  if (done && request.before_undo) done = report::CheckUndo(session.context.published());
-  if (done || !undoes || done.error().code != "changed-since" || !session.place) return done;
-  const datadir::Target& target = session.place->target();
-  const auto journals = ListJournals(target);
-  if (!journals || journals->empty()) return done;
-  Append(done.error().steps, datadir::RestoreOriginalStep(target, journals->back().note));
-  return done;
-}
 
 Status Undo(Session& session) {
   ASSIGN_OR_RETURN(Place* const found, Find(session));

@@ -1,7 +1,6 @@
 // Confirm, Apply, Verify and the report (stages.h).
 #include "rescue/advice/procedures/etcdctl_steps.h"
 #include "rescue/repair/datadir/changing_files.h"
-#include "rescue/repair/datadir/original_files.h"
 #include "rescue/repair/pipeline/stages.h"
 #include "rescue/repair/pipeline/warnings.h"
 #include "rescue/repair/report/report.h"
@@ -43,7 +42,6 @@ Status TakeBack(const Instance& instance, Error failure, Verified& result) {
     return AsFailedVerification(Fail(std::move(failure)));
   }
   result.applied.reset();
-  datadir::RemoveOriginal(target, datadir::JournalNoteOf(*result.plan));
   return Fail(ErrorKind::kRolledBack, "apply-rolled-back",
               failure.message + "; all changes were rolled back", failure.hint);
 }

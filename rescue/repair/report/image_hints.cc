@@ -105,7 +105,7 @@ constexpr ImageHint kImageHints[] = {
      "package there"},
     {"corrupt-sector", kKeep, "rescue the disk with the wizard, which asks for your consent"},
     {"better-copy survivor-removed unknown-version managed-etcd members-answer certificates-ended "
-     "dns-failure log-tail-unlike-torn ephemeral-data root-user-lost",
+     "dns-failure log-tail-unlike-torn ephemeral-data",
      kKeep, "rescue the disk of another member, or restore a backup"},
     {"loss-not-accepted", kReplace,
      "attach the disks of the other members, which may have the lost writes[; to go on without "

@@ -34,7 +34,6 @@ std::vector<AnswerLine> PromiseLines(const Outcome& outcome) {
                      DescribeReplay(outcome)});
   }
   const etcd::PlanFacts& facts = outcome.plan->facts;
-  if (!facts.kept.original.empty()) lines.push_back({"copied", etcd::DescribeOriginal(facts.kept)});
   const bool is_plain = facts.loss.none() && facts.causes.empty() && !facts.leaves_other_data() &&
                         !facts.has_supplied() && !facts.risk.has_failed_guards;
   if (outcome.applied && (outcome.was_shown || is_plain)) return lines;

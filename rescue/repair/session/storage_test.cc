@@ -431,12 +431,8 @@ TEST_CASE("NewFilesLookLikeThoseThatTheyReplace", "[exhaustive]") {
     const FileStatus& status = entry.status;
     if (before.contains(path)) CHECK(status.attributes == before.at(path).status.attributes);
     if (before.contains(path) || path.starts_with("etcd.etcd-rescue")) continue;
-    const bool directory = status.type == FileType::kDirectory;
-    if (path.starts_with("etcd.before-repair")) {
-      CHECK(status.attributes.mode == (directory ? 0700U : 0600U));
-      continue;
-    }
     ++made;
+    const bool directory = status.type == FileType::kDirectory;
     const std::string kind = directory ? "directory" : fs::path(path).extension().string();
     const auto& attributes = status.attributes;
     CHECK(attributes.mode == (directory ? 02710U : kind == ".snap" ? 0604U : 0660U));

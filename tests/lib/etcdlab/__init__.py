@@ -5,10 +5,6 @@ class LabError(Exception):
     """What was promised did not happen, or the experiment itself went wrong."""
 
 
-class Unreadable(ValueError):
-    """etcd would not start from these files, or would crash."""
-
-
 class Skipped(Exception):
     """The case cannot run on this machine. It counts as skipped, never as passed."""
 

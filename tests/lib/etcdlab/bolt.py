@@ -1,18 +1,14 @@
 """An independent look into a backend (bbolt file), without any of the product's code. Reads only.
 Layout: bbolt internal/common/{page,meta,bucket,inode}.go; summary in rescue/etcd/bolt/FORMAT.md."""
 
-import functools
 import json
 import mmap
 import struct
 
-from . import Unreadable
-
 _MAGIC = 0xED0CDAED
 _PAGE, _META = struct.Struct("<QHHI"), struct.Struct("<IIIIQQQQQQ")
 _BRANCH_ELEMENT, _LEAF_ELEMENT = struct.Struct("<IIQ"), struct.Struct("<IIII")
-_BRANCH, _LEAF, _META_PAGE, _FREELIST = 0x01, 0x02, 0x04, 0x10
-_SUB_BUCKET = 0x01
+_BRANCH, _LEAF, _SUB_BUCKET = 0x01, 0x02, 0x01
 NO_FREELIST = 0xFFFFFFFFFFFFFFFF
 
 
@@ -31,116 +27,66 @@ class Meta:
                       _fnv1a(data[:_META.size - 8]) == self.checksum)
 
 
-def newest_meta(data):
-    """Returns the meta page that bbolt would choose. Its `slot` is its page number."""
-    def read(at):
-        return Meta(data[at + _PAGE.size:at + _PAGE.size + _META.size].ljust(_META.size, b"\0"))
-
-    first = read(0)
-    page_sizes = [first.page_size] if first.valid else [1024 << shift for shift in range(7)]
-    metas = [first, max(map(read, page_sizes), key=lambda meta: meta.valid)]
-    for slot, meta in enumerate(metas):
-        meta.slot = slot
-    if not any(meta.valid for meta in metas):
-        raise Unreadable("no meta page is valid")
-    return max((meta for meta in metas if meta.valid), key=lambda meta: meta.transaction)
-
-
-def empty_file(page_size):
-    """Returns a new database. bbolt keeps the page size of a file that exists."""
-    def meta(transaction):
-        fields = _META.pack(_MAGIC, 2, page_size, 0, 3, 0, 2, 4, transaction, 0)[:-8]
-        return _PAGE.pack(transaction, _META_PAGE, 0, 0) + fields + _fnv1a(fields).to_bytes(8, "little")
-
-    pages = (meta(0), meta(1), _PAGE.pack(2, _FREELIST, 0, 0), _PAGE.pack(3, _LEAF, 0, 0))
-    return b"".join(page.ljust(page_size, b"\0") for page in pages)
-
-
-@functools.lru_cache(maxsize=10000)
-def _decode_page(page):
-    """Returns the children of a branch, and (flags, key, value) for each element of a leaf."""
-    _, flags, count, _ = _PAGE.unpack_from(page)
-    if flags not in (_BRANCH, _LEAF):
-        raise Unreadable("a page with the flags %#x is in a tree" % flags)
-    places = range(_PAGE.size, _PAGE.size + count * _LEAF_ELEMENT.size, _LEAF_ELEMENT.size)
-    if flags == _BRANCH:
-        return [_BRANCH_ELEMENT.unpack_from(page, at)[2] for at in places], []
-    elements = []
-    for at in places:
-        kind, position, key_size, value_size = _LEAF_ELEMENT.unpack_from(page, at)
-        value_at = at + position + key_size
-        if key_size == 0 or value_at + value_size > len(page):
-            raise Unreadable("an element has no key, or reaches past its page")
-        elements.append((kind, page[at + position:value_at], page[value_at:value_at + value_size]))
-    return [], elements
-
-
 class Backend:
-    """The newest valid state of a file, which is given by its path or as bytes."""
+    """The newest valid state of the file."""
 
-    def __init__(self, source):
-        if isinstance(source, bytes):
-            self.data = source
-        else:
-            with open(source, "rb") as file:
-                self.data = mmap.mmap(file.fileno(), 0, prot=mmap.PROT_READ)
-        self.meta = newest_meta(self.data)
-        self.pages = {}  # {bucket: its pages}, of the buckets that were read. The root's name is empty.
+    def __init__(self, path):
+        with open(path, "rb") as file:
+            self.data = mmap.mmap(file.fileno(), 0, prot=mmap.PROT_READ)
+        metas = [Meta(self.data[at + _PAGE.size:at + _PAGE.size + _META.size]) for at in self._meta_places()]
+        valid = [meta for meta in metas if meta.valid]
+        if not valid:
+            raise ValueError("%s: no valid meta page" % path)
+        self.meta = max(valid, key=lambda meta: meta.transaction)
 
-    def _page(self, number, used):
-        size = self.meta.page_size
-        found, _, _, overflow = _PAGE.unpack_from(self.data, number * size)
-        end = number + overflow + 1
-        if found != number or number in used or end > min(self.meta.high_water_mark, len(self.data) // size):
-            raise Unreadable("page %d is misplaced" % number)
-        used.update(range(number, end))
-        return self.data[number * size:end * size]
+    def _meta_places(self):
+        first = Meta(self.data[_PAGE.size:_PAGE.size + _META.size])
+        size = first.page_size if first.valid else 4096
+        return [0, size]
 
-    def _elements(self, name, root, inline_page=None):
-        """Returns (flags, key, value) for each element of a bucket, in the order of its tree."""
-        used = self.pages[name] = set()
-        elements, pending = [], [root]
-        try:
-            while pending:
-                number = pending.pop()
-                children, found = _decode_page(inline_page if root == 0 else self._page(number, used))
-                if root == 0 and children:
-                    raise Unreadable("an inline bucket has a branch page")
-                elements += found
-                pending += reversed(children)
-        except (struct.error, OverflowError):
-            raise Unreadable("a page of the bucket %r is beyond the end" % name) from None
-        return elements
+    def _elements(self, page):
+        """Yields (flags, key, value), in key order. `page` is a view of one page with its overflow."""
+        _, flags, count, _ = _PAGE.unpack_from(page)
+        for number in range(count):
+            if flags & _BRANCH:
+                at = _PAGE.size + number * _BRANCH_ELEMENT.size
+                _, _, child = _BRANCH_ELEMENT.unpack_from(page, at)
+                yield from self._elements(self._page(child))
+            elif flags & _LEAF:
+                at = _PAGE.size + number * _LEAF_ELEMENT.size
+                kind, pos, key_size, value_size = _LEAF_ELEMENT.unpack_from(page, at)
+                start = at + pos
+                key, value = page[start:start + key_size], page[start + key_size:start + key_size + value_size]
+                if len(key) != key_size or len(value) != value_size:
+                    raise ValueError("an element reaches past its page")
+                yield kind, bytes(key), bytes(value)
+            else:
+                raise ValueError("page with flags %#x in the tree" % flags)
 
-    def _headers(self):
-        elements = self._elements("", self.meta.root)
-        if not all(kind & _SUB_BUCKET for kind, _, _ in elements):
-            raise Unreadable("the root page holds something other than buckets")
-        return {key.decode("latin-1"): value for _, key, value in elements}
+    def _page(self, number):
+        start = number * self.meta.page_size
+        found, _, _, overflow = _PAGE.unpack_from(self.data, start)
+        if found != number or number + overflow >= self.meta.high_water_mark:
+            raise ValueError("page %d says it is page %d, with %d more" % (number, found, overflow))
+        return memoryview(self.data)[start:start + (overflow + 1) * self.meta.page_size]
 
-    def _bucket(self, name, header):
-        """Returns {key: value}. etcd nests no buckets."""
-        elements = self._elements(name, int.from_bytes(header[:8], "little"), header[16:])
-        records = {key: value for _, key, value in elements}
-        if len(records) < len(elements) or list(records) != sorted(records):
-            raise Unreadable("the keys of the bucket %r are out of order" % name)
-        return records
-
-    def levels(self, name):
-        """Returns the height of the tree of a bucket that is not inline."""
-        level, count = [int.from_bytes(self._headers()[name][:8], "little")], 0
-        while level:
-            level, count = _decode_page(self._page(level[0], set()))[0], count + 1
-        return count
+    def _bucket(self, value):
+        """{key: value} of a bucket, whose own value says where it is; etcd nests no buckets."""
+        root, _ = struct.unpack_from("<QQ", value)
+        page = self._page(root) if root else memoryview(value)[16:]
+        return {key: content for kind, key, content in self._elements(page) if not kind & _SUB_BUCKET}
 
     def buckets(self):
         """{name: {key: value}}"""
-        return {name: self._bucket(name, header) for name, header in self._headers().items()}
+        return {key.decode(): self._bucket(value) for kind, key, value in self._elements(self._page(self.meta.root))
+                if kind & _SUB_BUCKET}
 
     def bucket(self, name):
         """One bucket's {key: value}; empty when there is none."""
-        header = self._headers().get(name)
-        return {} if header is None else self._bucket(name, header)
+        for kind, key, value in self._elements(self._page(self.meta.root)):
+            if kind & _SUB_BUCKET and key == name.encode():
+                return self._bucket(value)
+        return {}
 
 
 def consistent_index(meta_bucket):

@@ -76,8 +76,7 @@ def _is_journal(path):
 
 
 def _is_etcds(path):
-    """The copy from before a repair has the same names, but etcd never opens it."""
-    return "/member" in path and ".before-repair/" not in path
+    return "/member" in path
 
 
 def _moved(path, moves):

@@ -1,16 +1,10 @@
 """An independent look into a member's log: what the WAL segments hold, without any of the product's code.
 Layout: etcd server/storage/wal/{encoder,decoder,wal}.go; summary in rescue/etcd/raftlog/FORMAT.md."""
 
-import functools
 import hashlib
 import os
 import struct
-from typing import NamedTuple
 
-from . import Unreadable
-
-METADATA, ENTRY, HARD_STATE, CRC, SNAPSHOT = range(1, 6)  # the types of records
-SECTOR = 512
 _CASTAGNOLI = []
 _CHECKED_FRAMES = 64  # how many frames at the end have their checksum verified: only those can be torn
 
@@ -35,7 +29,7 @@ def fields(message):
     """Yields (field number, value) of a protobuf message: int for varints, bytes for length-delimited."""
     at, end = 0, len(message)
 
-    def take_varint(at):
+    def varint(at):
         value, shift = 0, 0
         while True:
             byte = message[at]
@@ -46,41 +40,19 @@ def fields(message):
             shift += 7
 
     while at < end:
-        tag, at = take_varint(at)
+        tag, at = varint(at)
         if tag & 7 == 0:
-            value, at = take_varint(at)
-        elif tag & 7 in (1, 2, 5):
-            size, at = take_varint(at) if tag & 7 == 2 else (8 if tag & 7 == 1 else 4, at)
+            value, at = varint(at)
+        elif tag & 7 == 2:
+            size, at = varint(at)
             value, at = message[at:at + size], at + size
         else:
             raise ValueError("wire type %d" % (tag & 7))
-        if at > end or tag < 8:
-            raise ValueError("a field has no number, or reaches past its message")
         yield tag >> 3, value
 
 
 def first(message, number, default=0):
     return next((value for n, value in fields(message) if n == number), default)
-
-
-@functools.lru_cache(maxsize=60000)
-def parse(message):
-    """Returns {field number: [values]}, which the caller must not change."""
-    found = {}
-    try:
-        for number, value in fields(message):
-            found.setdefault(number, []).append(value)
-    except (IndexError, ValueError):
-        raise Unreadable("a protobuf message does not decode") from None
-    return found
-
-
-def one(parsed, number, default=0):
-    """Returns a field of a parsed message, which must have the type of `default`."""
-    value = parsed[number][-1] if number in parsed else default
-    if type(value) is not type(default):
-        raise Unreadable("a protobuf field has the wrong type")
-    return value
 
 
 def frames(data):
@@ -94,80 +66,6 @@ def frames(data):
             return
         yield at + 8 + size + padding, data[at + 8:at + 8 + size]
         at += 8 + size + padding
-
-
-def varint(number):
-    return bytes([number]) if number < 0x80 else bytes([number & 0x7F | 0x80]) + varint(number >> 7)
-
-
-def frame(kind, checksum, data):
-    """Returns a record as etcd writes it, with its length and padding."""
-    record = b"\x08" + varint(kind) + b"\x10" + varint(checksum)
-    if kind != CRC:
-        record += b"\x1a" + varint(len(data)) + data
-    padding = -len(record) % 8
-    return struct.pack("<Q", len(record) | ((0x80 | padding) << 56 if padding else 0)) + record + bytes(padding)
-
-
-class Record(NamedTuple):
-    start: int  # of its frame
-    end: int
-    kind: int
-    index: int  # of an entry or a snapshot, or the commit index of a hard state
-    request: bytes
-
-
-@functools.lru_cache(maxsize=30000)
-def _checked_record(raw, crc):
-    record = parse(raw)
-    kind, data = one(record, 1), one(record, 3, b"")
-    checksum = one(record, 2) % 2**32  # etcd ignores the higher bits of the varint.
-    if kind != CRC and crc32c(crc, data) != checksum:
-        raise Unreadable("a WAL record has a wrong checksum")
-    body = parse(data) if kind in (ENTRY, HARD_STATE, SNAPSHOT) else {}
-    request = one(body, 4, b"") if kind == ENTRY and one(body, 1) == 0 else b""
-    return kind, one(body, 1 if kind == SNAPSHOT else 3), request, checksum
-
-
-def checked_records(data):
-    """Returns the records of a WAL file, and verifies each. Like etcd, it stops at one with a zeroed sector."""
-    records, start, crc = [], 0, 0
-    for end, raw in frames(data):
-        try:
-            kind, index, request, crc = _checked_record(raw, crc)
-        except Unreadable:
-            sectors = range((start + 8) // SECTOR * SECTOR, end, SECTOR)
-            if any(not data[max(at, start + 8):min(at + SECTOR, end)].strip(b"\0") for at in sectors):
-                break
-            raise
-        records.append(Record(start, end, kind, index, request))
-        start = end
-    else:
-        if any(data[start + 3:start + 7]):
-            raise Unreadable("a WAL record has an impossible length")
-    return records
-
-
-def requests_of(records):
-    """Returns {index: request}. A later entry replaces all from its index on."""
-    requests = {}
-    for record in records:
-        if record.kind == ENTRY:
-            if record.index in requests:
-                requests = {index: it for index, it in requests.items() if index < record.index}
-            requests[record.index] = record.request
-    return requests
-
-
-def read_without_holes(path):
-    """Returns a WAL file up to the end of its last allocated block, and one more page of its zeros."""
-    with open(path, "rb") as file:
-        end = 0
-        try:
-            while True:
-                end = os.lseek(file.fileno(), os.lseek(file.fileno(), end, os.SEEK_DATA), os.SEEK_HOLE)
-        except OSError:
-            return os.pread(file.fileno(), end + 4096, 0)
 
 
 class Log:

@@ -2,7 +2,6 @@
 state that its name says; a broken promise is a LabError."""
 
 import os
-import pathlib
 
 from bench import check, folder
 from etcdlab import bolt
@@ -44,24 +43,11 @@ def report_bytes(data_dir):
                (os.listdir(beside) if os.path.isdir(beside) else ()) if ".report." in name)
 
 
-def copied_bytes(data_dir):
-    """Returns the size of the copies from before repairs, without the holes at the ends of their files."""
-    total = 0
-    for path in pathlib.Path(data_dir + ".before-repair").rglob("*"):
-        if path.is_file() and path.stat().st_size:
-            with open(path, "rb") as file:
-                total += os.lseek(file.fileno(), 0, os.SEEK_HOLE)
-    return total
-
-
 def apply(bench, data_dir, *wishes):
     """Returns what --json says, and how many bytes were written for data and journal as the kernel counted them."""
-    copied_before = copied_bytes(data_dir)
     done = bench.rescue.run("apply", "--data-dir", data_dir, "--yes", "--json", *wishes)
     check(done.status == 0, done.describe())
-    copied = copied_bytes(data_dir) - copied_before
-    check(not copied or KEEP_LOG not in wishes, "a plan that only appends has copied %d bytes" % copied)
-    answer, written = done.json(), done.written - report_bytes(data_dir) - copied
+    answer, written = done.json(), done.written - report_bytes(data_dir)
     applied = answer["applied"]
     check(applied["data_bytes"] + applied["journal_bytes"] <= written,
           "apply wrote %d bytes for data and journal, and says %s" % (written, applied))

@@ -5,6 +5,7 @@ import glob
 import json
 import os
 import shutil
+import struct
 import subprocess
 
 import wizard_scenes
@@ -12,7 +13,12 @@ from bench import LIVE_DISK_MIB, MANIFEST, TOOLS, check, derived_key, sha256
 from etcdlab import folder, wal
 from in_guest import play
 
+ENTRY, CHECKSUM, SNAPSHOT = 2, 4, 5  # types of WAL records
 PAGE_BYTES = 4096
+
+
+def varint(number):
+    return bytes([number]) if number < 0x80 else bytes([number & 0x7F | 0x80]) + varint(number >> 7)
 
 
 def purge_wal(member, first):
@@ -26,12 +32,17 @@ def purge_wal(member, first):
     checksum = 0
     with open(os.path.join(member, "wal/%016x-%016x.wal" % (0, first)), "wb") as file:
         for kind, data in records:
-            if kind == wal.ENTRY and wal.first(data, 3) < first:
+            if kind == ENTRY and wal.first(data, 3) < first:
                 continue
-            if kind == wal.SNAPSHOT:
-                data = b"\x08" + wal.varint(first - 1) + b"\x10" + wal.varint(term)
+            if kind == SNAPSHOT:
+                data = b"\x08" + varint(first - 1) + b"\x10" + varint(term)
             checksum = wal.crc32c(checksum, data)
-            file.write(wal.frame(kind, checksum, data))
+            record = b"\x08" + varint(kind) + b"\x10" + varint(checksum)
+            if kind != CHECKSUM:
+                record += b"\x1a" + varint(len(data)) + data
+            padding = -len(record) % 8
+            length = len(record) | ((0x80 | padding) << 56 if padding else 0)
+            file.write(struct.pack("<Q", length) + record + bytes(padding))
 
 
 def destroy_old_page(member):
